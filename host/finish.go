@@ -28,7 +28,7 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 	if checkpointed && (w.options.Clock != nil || w.env.Drain.State().Final()) {
 		return
 	}
-	unhandled := func() bool { return checkpointed && !w.env.Watermarks.Ended() || w.replays() }
+	unhandled := func() bool { return checkpointed && !w.hasLastResults() || w.replays() }
 	limit := w.env.StartLimit()
 	defer limit.Stop()
 	look := time.NewTicker(resultsInterval)
@@ -38,7 +38,7 @@ func (w *Worker) awaitLastResults(ctx context.Context) {
 		case <-look.C:
 		case <-limit.Expired:
 			if stuck := w.stuck(); checkpointed && len(stuck) > 0 && w.share == nil {
-				w.stopStuck(&stuck[0])
+				w.stopIncomplete(fmt.Errorf("the input has ended, but %w", stuckError(&stuck[0])), "a tuple keeps failing at the end of the input")
 			}
 			return
 		case <-ctx.Done():
@@ -56,12 +56,17 @@ func (w *Worker) replays() bool {
 	})
 }
 
-func (w *Worker) stopStuck(s *stats.Stuck) {
+func stuckError(s *stats.Stuck) error {
+	return fmt.Errorf("bolt %s (%s): the next run gets it again, and %s would make it a dead letter", s, s.Reason, gstorm.RetryMax)
+}
+
+// stopIncomplete stops a run that has made no progress for the drain limit. err becomes the error of Run.
+func (w *Worker) stopIncomplete(err error, reason string) {
 	w.mu.Lock()
-	w.status.stuck = fmt.Errorf("the input has ended, but bolt %s (%s): the next run gets it again, and %s would make it a dead letter", s, s.Reason, gstorm.RetryMax)
+	w.status.stuck = err
 	w.mu.Unlock()
-	w.env.Drain.Apply(ending.CarryTuples) // they have had the drain limit
-	w.Drain("a tuple keeps failing at the end of the input")
+	w.env.Drain.Apply(ending.CarryTuples)
+	w.Drain(reason)
 }
 
 // reportFinished tells the other workers that this one's spouts have finished, except while it has stuck or unwritten tuples. No next run would

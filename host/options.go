@@ -94,6 +94,9 @@ type Options struct {
 	Clock *clock.Manual
 	// OnError receives each error of a component, from any goroutine; nil: none.
 	OnError func(stats.ComponentError)
+	// CatchUp stops the run when it has handled what its sources had at the start, without closing a window. It needs Commits and a plan
+	// that CheckCatchUp accepts, and excludes Share.
+	CatchUp bool
 	// StopAtBugs fails the run when a process keeps failing tuples with an error of its program, such as an undefined method, unless
 	// gstorm.RetryMax is set. Such an error is then logged only once. It is for runs that a person watches.
 	StopAtBugs bool

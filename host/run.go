@@ -70,7 +70,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 				t.Break(err)
 				cancel(err) // one task that cannot continue ends the topology
 			}
-			if tr := w.env.Trackers[t.ID]; tr != nil && !w.env.Drain.State().Continues() {
+			if tr := w.env.Trackers[t.ID]; tr != nil && w.endsTime(t) {
 				tr.FinishTime()
 			}
 			t.Busy.Stop() // still running if the task was cut with tuples in flight
@@ -106,6 +106,9 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	owned.Go(func() { w.watchMemory(ctx, cancel) })
 	if w.env.Plan.Config[pace.PauseAfter] != nil {
 		owned.Go(func() { w.logPause(ctx) })
+	}
+	if w.env.CatchUp {
+		owned.Go(func() { w.watchCatchUp(ctx) })
 	}
 	if w.options.Threads {
 		owned.Go(func() { w.adaptThreads(ctx) })
@@ -203,6 +206,7 @@ func (w *Worker) supervise(ctx context.Context, spouts <-chan struct{}) bool {
 	if ctx.Err() != nil {
 		return false // the last spout has ended because the topology failed
 	}
+	w.stopCaughtUp(ctx)
 	w.setStatus(stats.Draining, "")
 	w.env.Sinks.Hurry()
 	ended := w.endBolts(ctx)

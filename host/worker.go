@@ -70,7 +70,7 @@ func New(o Options) (*Worker, error) {
 		Tasks: make([]*task.Task, n), Trackers: make([]*tree.Tracker, n), AllReady: make(chan struct{}), OnReady: w.begin, SpoutWaiting: make(chan struct{}, 1),
 	}
 	w.env.OnInitialized = func() { w.share.initialized() }
-	w.env.Manual, w.env.Reports.OnError, w.env.StopAtBugs = o.Clock, o.OnError, o.StopAtBugs
+	w.env.Manual, w.env.Reports.OnError, w.env.StopAtBugs, w.env.CatchUp = o.Clock, o.OnError, o.StopAtBugs, o.CatchUp
 	if o.PrintInProcess {
 		w.env.Print = o.Print
 	}
@@ -94,6 +94,9 @@ func New(o Options) (*Worker, error) {
 		self, sendReports = o.Share.Self, w.env.Network.Times
 	}
 	w.env.Watermarks, w.functions = watermark.NewKeeper(o.Plan, w.env.Started, sendReports), function.NewSet(w.env, self.Worker)
+	if o.CatchUp {
+		w.env.Watermarks.CatchUp()
+	}
 	w.env.Watermarks.UseClock(o.Clock)
 	w.env.Answer = w.functions.Send
 	if err := w.chooseMode(self); err != nil {

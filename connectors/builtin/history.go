@@ -333,6 +333,12 @@ func (h *history) Line() (file string, number int64) {
 	return "", 0
 }
 
+// Loaded reports whether the live part has emitted all that its source had when it was opened.
+func (h *history) Loaded() bool {
+	source, tells := h.live.(interface{ Loaded() bool })
+	return h.stage == live && h.open && tells && source.Loaded()
+}
+
 // Unread implements gstorm.Partitioned.
 func (h *history) Unread() []string {
 	if p, ok := h.now().(gstorm.Partitioned); ok && h.open {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -253,10 +254,18 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 
 // Seek goes on where the last run was.
 func (f *files) Seek(positions map[string]json.RawMessage) (err error) {
+	adopted, positions, err := f.adoptFollowed(positions)
+	if err != nil {
+		return err
+	}
 	if f.begun, err = readPlaces(positions); err != nil {
 		return err
 	}
+	maps.Copy(f.begun, adopted)
 	if err := f.followRenames(); err != nil {
+		return err
+	}
+	if err := f.storeAdopted(adopted); err != nil {
 		return err
 	}
 	for name, at := range f.begun {

@@ -52,6 +52,7 @@ type followed struct {
 type followedFile struct {
 	followedPlace           // up to date only while tail is nil
 	id            string    // name of its position and of its partition
+	adopted       string    // name of its position from before it was followed; "": it has none
 	tail          *tail     // nil: it is finished, or its file was not found yet
 	entry         *entry    // where the last poll has found it; nil: nowhere
 	size          int64     // the largest size that its file is known to have had

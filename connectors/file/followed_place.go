@@ -63,22 +63,23 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 		s := &followedFile{id: id}
 		var patterns []string
 		var err error
-		switch kind, number, _ := strings.Cut(id, " "); {
+		switch _, number, _ := strings.Cut(id, " "); {
 		case positions[id] == nil:
 			continue
+		case !isOfFollow(id, positions[id]):
+			err = s.adopt(id, positions[id])
+			files, first.renamed, first.skipRotated = append(files, s), append(first.renamed, s.currentName()), true
 		case id == pathsPosition:
 			err = json.Unmarshal(positions[id], &patterns)
 			first.skipRotated = first.skipRotated || !slices.Equal(patterns, f.patterns)
 		case id == f.forgottenName():
 			err = json.Unmarshal(positions[id], &f.forgotten)
 		case strings.HasPrefix(id, forgottenPrefix): // of another task
-		case kind == "inode" || kind == "file":
+		default:
 			s.Inode, _ = strconv.ParseUint(number, 10, 64) // only earlier versions have it in the name
 			err = json.Unmarshal(positions[id], &s.followedPlace)
 			first.skipRotated = first.skipRotated || s.Fingerprint.Length == 0 // they kept no record of rotated files
 			files, first.renamed = append(files, s), append(first.renamed, s.currentName())
-		default:
-			return fmt.Errorf("the offset %q is not of a followed file: start without the former state, or without follow", id)
 		}
 		if err != nil {
 			return fmt.Errorf("the offset in %s is %s, which is invalid: %w", id, positions[id], err)
@@ -91,6 +92,11 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 		return err
 	}
 	f.files = slices.DeleteFunc(files, func(s *followedFile) bool { return !f.owns(s.Key) })
+	for _, s := range f.files {
+		if s.adopted != "" {
+			f.positions[s.adopted] = nil
+		}
+	}
 	return f.poll(first)
 }
 

@@ -24,11 +24,12 @@ type pastFile struct {
 }
 
 // readPast returns the files of a checkpoint's offsets, and a clause for those that the spout has forgotten.
-func readPast(cut map[string]json.RawMessage, follows bool) (past map[string]*pastFile, missing []string, err error) {
+func readPast(cut map[string]json.RawMessage) (past map[string]*pastFile, missing []string, err error) {
 	past = map[string]*pastFile{}
 	for _, id := range slices.Sorted(maps.Keys(cut)) {
 		var p pastFile
 		var gone forgotten
+		follows := isOfFollow(id, cut[id])
 		switch {
 		case cut[id] == nil, follows && id == pathsPosition:
 		case follows && strings.HasPrefix(id, forgottenPrefix):

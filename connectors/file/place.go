@@ -147,7 +147,10 @@ func (s followingSpout) Loaded() bool {
 		return s.replayed.finished
 	}
 	f := s.files
-	loading := func(file *followedFile) bool { return file.tail != nil && !file.caughtUp }
+	loading := func(file *followedFile) bool {
+		t := file.tail
+		return t != nil && !file.caughtUp && (t.packed || t.behind.End <= t.info.Size()) // it may grow faster than it is read
+	}
 	f.loaded = f.loaded || f.task != nil && !f.awaits && !slices.ContainsFunc(f.files, loading)
 	return f.loaded
 }

@@ -41,7 +41,7 @@ func (s *spout) Replay(of history.Range) (err error) {
 	case *followed:
 		r.patterns, r.limits, r.follows = live.patterns, live.limits, true
 	}
-	if r.past, r.missing, err = readPast(of.Cut, r.follows); err != nil {
+	if r.past, r.missing, err = readPast(of.Cut); err != nil {
 		return err
 	}
 	for _, p := range r.past {

@@ -34,7 +34,7 @@ func (b *timeBolt) callAdvance(ctx context.Context) {
 func (b *timeBolt) afterAdvance() {
 	b.sink.gathered.Settle()
 	b.closeShared()
-	if b.behind() {
+	if b.noteDeferred(); b.behind() {
 		b.SlowCalls.Add(1) // it is progress, even without results
 		b.WakeUp()
 		return
@@ -97,5 +97,25 @@ func (b *nativeBolt) advanceToEnd(ctx context.Context) {
 	b.beginEnd(ctx)
 	for b.behind() && (b.time == nil || b.time.lockstep == nil) && b.Env.Spiller.Err() == nil {
 		b.nextPortion(ctx)
+	}
+}
+
+// noteDeferred sets task.Task.Defers.
+func (b *nativeBolt) noteDeferred() {
+	if !b.Env.CatchUp {
+		return
+	}
+	if query, is := b.bolt.(interface{ Defers() bool }); is {
+		b.Defers.Store(query.Defers())
+	}
+}
+
+// emitEarly has a window emit the early results that wait for its next tick.
+func (b *nativeBolt) emitEarly() {
+	if window, is := b.bolt.(interface{ EmitEarly(*gstorm.Collector) error }); is && !b.behind() {
+		b.sink.beginOther()
+		if err := window.EmitEarly(b.collector); err != nil {
+			b.Failed(err, "early results: ")
+		}
 	}
 }

@@ -213,6 +213,7 @@ func (b *nativeBolt) flush() {
 		b.badInput.Flush(b.Queue.Len() > 0)
 	}
 	b.time.closeShared()
+	b.noteDeferred()
 	b.Out.Flush()
 	b.Answers.Flush()
 }
@@ -531,6 +532,8 @@ func (b *nativeBolt) finish(ctx context.Context) error {
 	b.acting.Store(true)
 	if !b.Env.Drain.State().Resumes() {
 		b.advanceToEnd(ctx)
+	} else if b.Env.CatchUp {
+		b.emitEarly()
 	}
 	if b.time != nil && !b.Env.Drain.State().Carried() {
 		defer b.time.awaitResults(ctx)

@@ -168,7 +168,7 @@ func (r *Rebuild) lead(ctx context.Context) {
 func (r *Rebuild) catchUp(ctx context.Context) bool {
 	if r.hasEndedTime() {
 		ended := r.inputHasEnded() // first, because then no more tuples come
-		if slices.ContainsFunc(r.buffers, func(b *buffer) bool { return b.tuples.Load() > 0 }) {
+		if r.env.CatchUp || slices.ContainsFunc(r.buffers, func(b *buffer) bool { return b.tuples.Load() > 0 }) {
 			r.env.Checkpoints.Await(ctx)
 			r.env.Fail(ErrResume)
 			return false

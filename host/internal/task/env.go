@@ -60,6 +60,8 @@ type Env struct {
 
 	// Print is host.Options.Print for components in this process; nil: they use os.Stdout.
 	Print func(component string, task int, line string)
+	// CatchUp is that of host.Options.
+	CatchUp bool
 	// StopAtBugs ends the run when a process keeps failing tuples with an error of its program.
 	StopAtBugs bool
 	// Fail ends the run at once with an error. It is set before the tasks run, and only the first call counts.

@@ -222,6 +222,9 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 			return err
 		}
 		d.Flush()
+		if l.CatchesUp() {
+			finished = l.Time.NoteCatchUp(emitted, finished)
+		}
 		l.Finished = finished
 		l.Time.Polled(emitted)
 		l.Time.NoteLoaded(emitted, finished)

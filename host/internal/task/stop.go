@@ -112,3 +112,8 @@ func (w *Env) AwaitsPoll() bool {
 		return l.mayEmit() && !hasOffsets && w.Drain.Elapsed() < w.Drain.State().PollLimit(l.HasReliableMessages())
 	})
 }
+
+// CatchesUp reports whether the task is a spout that ends when it has emitted what its source had at the start.
+func (t *Task) CatchesUp() bool {
+	return t.Env.CatchUp && t.Component.Kind == gstorm.SpoutKind && t.Component.Hidden == nil
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm/host/internal/report"
@@ -39,6 +40,9 @@ type Keeper struct {
 	replay  *Replay                  // nil: the plan has no rebuild
 	holds   []func() progress.Report // see Hold and watchTable
 	tables  map[string]*tableWait    // by bolt
+
+	catchesUp bool
+	until     atomic.Int64 // see Settled; 0: it was not called
 
 	mu      sync.Mutex // guards all below
 	bolts   []boltClock
@@ -203,7 +207,11 @@ func (k *Keeper) Ended() bool {
 // reports returns the watermark of the tasks of this worker.
 func (k *Keeper) reports() (list []progress.Report) {
 	for _, l := range k.spouts {
-		list = append(list, l.reportTime())
+		if k.catchesUp && l.task.Component.Hidden == nil {
+			list = append(list, k.reportCatchingUp(l))
+		} else {
+			list = append(list, l.reportTime())
+		}
 	}
 	for i := range k.bolts {
 		list = append(list, k.bolts[i].tracker.ReportTime(false))

@@ -55,6 +55,7 @@ type Spout struct {
 	clockWatch *clockWatch      // nil: there is nothing to warn of any more
 	vitals     vitals
 	loading    loading
+	catching   catchingUp
 	isTable    bool // lookups wait until it is loaded
 
 	source *gstorm.Source // of the last tuple

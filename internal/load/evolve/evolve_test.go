@@ -413,8 +413,7 @@ func TestARenameChangesTheDefaultGroup(t *testing.T) {
 	}
 }
 
-// Release 8c4acec5 described a followed table of SQL like a file that is not followed.
-func TestTheOffsetsTellWhetherAFileWasFollowed(t *testing.T) {
+func TestAnEditOfFollowKeepsTheOffsets(t *testing.T) {
 	reading := func(follow bool) job {
 		return func(b *gstorm.Builder) {
 			pay := b.BuiltinSpout("pay", "json_lines", options{"path": "in", "fields": []any{"user"}, "follow": follow})
@@ -427,8 +426,8 @@ func TestTheOffsetsTellWhetherAFileWasFollowed(t *testing.T) {
 	}
 	for followed, stored := range offsets {
 		for _, follows := range []bool{true, false} {
-			p, next := described(t, reading(false), stored...).run(t, planOf(t, reading(follows)))
-			if refused := p.Err() != nil; refused != (followed != follows) {
+			p, next := described(t, reading(followed), stored...).run(t, planOf(t, reading(follows)))
+			if p.Err() != nil {
 				t.Errorf("follow was %v and is %v: %v", followed, follows, p.Err())
 			}
 			next.has(t, stored...)

@@ -154,12 +154,6 @@ func (inv *Inventory) readDescription(value []byte) error {
 	return nil
 }
 
-// followsFiles reports whether a built-in spout has stored the offsets of followed files, which include the list of their patterns.
-func (inv *Inventory) followsFiles(id string) bool {
-	h := inv.components[id]
-	return h != nil && strings.HasPrefix(string(h.cut["paths"]), "[")
-}
-
 func damaged(d *part) bool {
 	return d == nil || d.Query != nil && (!d.Query.Plan.Valid() || d.Query.Former != nil && !d.Query.Former.Plan.Valid())
 }

@@ -243,8 +243,8 @@ func (m *matching) difference(o, n *part) *difference {
 	case o.assumed:
 	case o.Kind == queryKind && (o.keeps() || n.keeps()):
 		return m.queryDifference(o, n)
-	case o.Kind == spoutKind && (o.Builtin != n.Builtin || o.Builtin && o.Class != n.Class || o.Shape != n.Shape):
-		return &difference{"its source", o.Shape == n.Shape} // followed files have other offsets
+	case o.Kind == spoutKind && (o.Builtin != n.Builtin || o.Builtin && o.Class != n.Class):
+		return &difference{"its source", true}
 	case o.Kind == sinkKind || o.Kind == spoutKind:
 	case o.Shape != n.Shape || len(o.Sides) != len(n.Sides):
 		return &difference{map[string]string{"window": "its window", "join": "its tables or inputs", "match": "its pattern"}[o.Kind], false}

@@ -176,9 +176,6 @@ func (inv *Inventory) storedParts(fresh []*part) (parts []*part) {
 	described := map[string]bool{}
 	for _, o := range cmp.Or(inv.description, &description{}).Parts {
 		stored := *o
-		if o.Kind == spoutKind && o.Builtin && inv.followsFiles(o.ID) {
-			stored.Shape = followedShape // release 8c4acec5 omitted it for the tables of SQL
-		}
 		parts, described[o.ID] = append(parts, &stored), true
 	}
 	for _, id := range slices.Sorted(maps.Keys(inv.components)) {

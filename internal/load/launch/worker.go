@@ -67,6 +67,7 @@ type Options struct {
 
 	PrintInProcess   bool
 	StopAtBugs       bool
+	CatchUp          bool
 	EnforceResources bool
 	CostlyCommits    bool
 }
@@ -125,7 +126,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, CostlyCommits: o.CostlyCommits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, PrintInProcess: o.PrintInProcess, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Starter: o.Starter, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
-		Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
+		Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, CatchUp: o.CatchUp, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
 	})
 	if err != nil {
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}

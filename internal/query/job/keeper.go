@@ -50,6 +50,11 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 // Stepped tells the bolt that it runs in a test harness, where each tick is a pause of the input.
 func (k *keeper) Stepped() { k.flow.Hurry() }
 
+// Defers tells the host whether a later tick or watermark emits results of the input so far.
+func (k *keeper) Defers() bool {
+	return k.flow.Defers() || k.flow.Correcting() || k.flow.Behind()
+}
+
 // Execute implements gstorm.Bolt.
 func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
 	if k.peers != nil {

@@ -55,6 +55,14 @@ func (f *Flow) Hurry() {
 	}
 }
 
+// Defers reports whether there are changes that a later Advance emits without further input.
+func (f *Flow) Defers() bool {
+	return slices.ContainsFunc(f.nodes, func(n *Node) bool {
+		o, is := n.Operator.(*Analytic)
+		return is && o.Stale.Len() > 0
+	})
+}
+
 // postpone notes the changes of a partition for Advance.
 func (o *Analytic) postpone(c *Context, partition string, e *edited) {
 	for _, change := range e.deleted {

@@ -33,6 +33,7 @@ func (g *group) runCommand() *cli.Command {
 		Description: `Loads the file, checks the topology, and starts a process for every task. The run ends
 
    - when every spout has reported that it is finished, and every tuple has been handled;
+   - with --catch-up, when it has handled what its sources had at the start. Windows stay open for the next run;
    - after the time of --for, or at Ctrl-C or SIGTERM: the spouts stop, and gstorm waits for pending tuple trees, at most
      for the time of --drain-limit. With --state and without that flag it waits a second, and the next run finishes
      the rest. A second Ctrl-C ends everything at once;
@@ -68,6 +69,7 @@ func runFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.DurationFlag{Name: "for", Usage: "stop the spouts after `TIME` (10s, 1m30s), handle pending tuples, and end", DefaultText: "no limit"},
 		&cli.BoolFlag{Name: "until-finished", Usage: "run until every spout has finished; this is the default", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "catch-up", Usage: "with --state, handle what the sources have now, take a checkpoint and end, without closing a window", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "drain-limit", Usage: "wait at most `TIME` for pending trees at the end", DefaultText: "the topology's message timeout"},
 		&cli.StringFlag{Name: "log-level", Value: "info", Usage: "show log lines of `LEVEL` and above: debug, info, warn, error"},
 		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "log as `FORMAT`: text on stderr, or json on stdout, with what components print and without a summary"},
@@ -166,6 +168,14 @@ func (g *group) runOptions(c *cli.Context) (o run.Options, err error) {
 	}
 	if c.IsSet("for") && c.Bool("until-finished") {
 		return o, command.Usagef(c, "--for and --until-finished exclude each other")
+	}
+	if o.CatchUp = c.Bool("catch-up"); o.CatchUp && o.State == "" {
+		return o, command.Usagef(c, "--catch-up needs --state, which keeps the offsets and the open windows for the next run")
+	}
+	for _, name := range []string{"until-finished", "watch", "handover"} {
+		if o.CatchUp && c.IsSet(name) {
+			return o, command.Usagef(c, "--catch-up and --%s exclude each other", name)
+		}
 	}
 	if o.LogLevel, err = logLevel(c); err != nil {
 		return o, err

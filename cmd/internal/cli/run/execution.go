@@ -92,6 +92,9 @@ func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 	if err == nil && o.divide == nil { // runs that share tasks need the same plan, whatever their machines
 		built, err = plan.Build(autoscale.Resized(l.Topology, queryTasks(built, runtime.GOMAXPROCS(0))), l.Request.Name, l.Settings)
 	}
+	if err == nil && o.CatchUp {
+		err = host.CheckCatchUp(built)
+	}
 	if err != nil {
 		return nil, &launch.InvalidError{Cause: err}
 	}
@@ -112,7 +115,7 @@ func New(l *launch.Loaded, o ExecutionOptions) (*Execution, error) {
 		Logger: o.Logger, Levels: o.levels, Queries: o.queries, Dedicated: true, DrainLimit: o.DrainLimit, HowToCut: "a second Ctrl-C aborts it",
 		Secrets: o.Secrets, MissingSecret: missingSecret,
 		Letters: o.letters, State: o.state, Print: o.Print, PrintInProcess: o.PrintInProcess, Observe: o.Observe, Traces: o.traces != nil, Share: share,
-		Spill: lsm.Open, SpillDir: o.spillDir, CostlyCommits: o.inBucket, StopAtBugs: o.StopAtBugs,
+		Spill: lsm.Open, SpillDir: o.spillDir, CostlyCommits: o.inBucket, StopAtBugs: o.StopAtBugs, CatchUp: o.CatchUp,
 	})
 	if err != nil {
 		e.round.Close()

@@ -110,8 +110,8 @@ type ExecutionOptions struct {
 	Limit      time.Duration // drain after this time; 0: no limit
 	DrainLimit time.Duration // wait for pending trees at most so long; 0: the topology's message timeout
 	Undriven   bool          // do not run the file's code after submission
-	// StopAtBugs is that of host.Options.
-	StopAtBugs bool
+	// StopAtBugs and CatchUp are those of host.Options.
+	StopAtBugs, CatchUp bool
 	// Discarded is the file for dead letters that the caller removes after the run. "": they are kept under the topology's name.
 	Discarded string
 	// Print receives each line that components print, from any goroutine.

@@ -2,8 +2,12 @@ package run
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
+	"time"
 
+	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -33,4 +37,30 @@ func (e *Execution) tellOfClosedWindows(end *stats.Snapshot) {
 			return
 		}
 	}
+}
+
+// tellOfOpenWindows says what a run that has caught up leaves to later ones.
+func (e *Execution) tellOfOpenWindows(end *stats.Snapshot) {
+	if !strings.HasPrefix(end.Reason, host.CaughtUp) {
+		return
+	}
+	all := end.Operators()
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		for _, o := range all[id] {
+			if o.Windows != nil {
+				e.options.say(id + " keeps " + describeOpen(o.Windows))
+			}
+		}
+	}
+}
+
+func describeOpen(w *stats.OpenWindows) string {
+	text := stats.Quantity(int(w.Count), "open window")
+	if w.Count == 0 {
+		text = stats.Quantity(int(w.Rows), "waiting row")
+	}
+	if w.Closes.IsZero() {
+		return text
+	}
+	return text + "; the first is due when the watermark reaches " + w.Closes.UTC().Format(time.RFC3339)
 }

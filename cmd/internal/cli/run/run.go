@@ -257,6 +257,7 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 	end := e.Snapshot()
 	if r.options.State != "" {
 		e.tellOfClosedWindows(&end)
+		e.tellOfOpenWindows(&end)
 	}
 	if end.State != stats.Failed {
 		end.NoOutput = monitor.Conclude(e.plan, time.Now(), end)
