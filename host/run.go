@@ -260,7 +260,23 @@ func (w *Worker) awaitSpouts(ctx context.Context, spouts <-chan struct{}) {
 	select {
 	case <-spouts:
 	case <-limit.C:
+		w.awaitLastAcks(ctx)
 	case <-ctx.Done():
+	}
+}
+
+// awaitLastAcks gives spouts the rest of the drain limit for the acks that the last checkpoint of a stop has released all at once.
+func (w *Worker) awaitLastAcks(ctx context.Context) {
+	for _, l := range w.env.Loops {
+		for end := w.env.Drain.State(); end.Resumes() && l.TakesAcks(); {
+			if w.env.Drain.Elapsed() >= end.TreeLimit() {
+				l.Log.Warn("the run stops before this spout has handled its last acks, so its source may repeat these messages: a longer drain limit avoids that")
+				break
+			}
+			if backoff.Sleep(ctx, drain.PollInterval) != nil {
+				return
+			}
+		}
 	}
 }
 

@@ -10,14 +10,28 @@ import (
 
 // HeldAcks are the acks that a spout does not get yet, because no checkpoint has the effects of their trees. The zero value is empty.
 type HeldAcks struct {
-	ends     []acker.Outcome[tree.Message]
-	after    []uint64 // for each, the checkpoint that stores its effects
-	more     int      // the sum of their Outcome.More
-	failures int      // how many of them are no acks
+	ends      []acker.Outcome[tree.Message]
+	after     []uint64                 // for each, the checkpoint that stores its effects
+	more      int                      // the sum of their Outcome.More
+	failures  int                      // how many of them are no acks
+	exchanged int                      // number of outcomes that Exchange has got
+	covered   atomic.Pointer[coverage] // of the last checkpoint; nil: there was none
 
 	mu      sync.Mutex // guards carried
 	carried []carriedAcks
 	some    atomic.Bool // carried is not empty
+}
+
+// coverage says that a checkpoint has the effects of so many of a spout's first outcomes.
+type coverage struct {
+	checkpoint uint64
+	outcomes   int
+}
+
+// Cover records how many outcomes the spout had when a checkpoint was sealed. A busy spout exchanges them later, when no other checkpoint
+// may follow. Any goroutine may call it.
+func (u *HeldAcks) Cover(checkpoint uint64, outcomes int) {
+	u.covered.Store(&coverage{checkpoint, outcomes})
 }
 
 // carriedAcks are the acks of the open trees that a checkpoint has carried.
@@ -51,16 +65,22 @@ func (u *HeldAcks) Carried(c *Coordinator) (acks []acker.Outcome[tree.Message]) 
 }
 
 // Exchange holds the acks among some outcomes, and returns the others together with the acks whose checkpoint is complete by now.
-// Without a coordinator it holds nothing.
+// It must get all outcomes of the spout, in order. Without a coordinator it holds nothing.
 func (u *HeldAcks) Exchange(c *Coordinator, ends []acker.Outcome[tree.Message]) []acker.Outcome[tree.Message] {
+	first := u.exchanged
+	u.exchanged += len(ends)
 	if c == nil || len(u.ends) == 0 && !anyAckIsTold(ends) {
 		return ends
 	}
-	sealed, decided := c.sealed.Load(), c.decided.Load()
+	sealed, decided, covered := c.sealed.Load(), c.decided.Load(), u.covered.Load()
 	var now []acker.Outcome[tree.Message]
 	for i := range ends {
 		if isTold(&ends[i]) {
-			u.ends, u.after = append(u.ends, ends[i]), append(u.after, sealed+1)
+			after := sealed + 1
+			if covered != nil && first+i < covered.outcomes {
+				after = covered.checkpoint
+			}
+			u.ends, u.after = append(u.ends, ends[i]), append(u.after, after)
 			u.count(&ends[i], 1)
 		} else {
 			now = append(now, ends[i])

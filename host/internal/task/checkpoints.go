@@ -145,6 +145,7 @@ func (w *Env) Seal(number uint64, now int64, carry bool, changed func(state.Chan
 	}
 	for _, l := range w.Loops {
 		l.carry(number)
+		l.held.Cover(number, l.Tracker.OutcomesSoFar())
 		sealed.MayEmit = sealed.MayEmit || l.mayEmit()
 	}
 	sealed.Gather = func(add func(state.Change)) (all int, _ *checkpoint.Obstacle) {

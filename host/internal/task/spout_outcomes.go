@@ -81,8 +81,10 @@ func (l *SpoutLoop) tell(ctx context.Context, d SpoutDriver) error {
 
 // tellLast tells the spout of the acks that the last checkpoint of the run has released.
 func (l *SpoutLoop) tellLast(ctx context.Context, d SpoutDriver) error {
-	if err := l.tell(ctx, d); err != nil {
-		return err
+	for more := true; more; more = l.backlog.Len() > 0 {
+		if err := l.tell(ctx, d); err != nil {
+			return err
+		}
 	}
 	return d.Deliver(ctx)
 }

@@ -117,3 +117,8 @@ func (w *Env) AwaitsPoll() bool {
 func (t *Task) CatchesUp() bool {
 	return t.Env.CatchUp && t.Component.Kind == gstorm.SpoutKind && t.Component.Hidden == nil
 }
+
+// TakesAcks reports whether the spout is busy with the outcomes of its trees, or is closing. Any goroutine may call it.
+func (l *SpoutLoop) TakesAcks() bool {
+	return l.HasReliableMessages() && l.Called.Load() == 0 && (l.Busy.Running() || l.Status() == Draining)
+}

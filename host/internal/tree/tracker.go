@@ -38,6 +38,7 @@ type Tracker struct {
 	Fields  bool             // times come from a field (gstorm.time.field); tuples without it do not move time
 	settled int              // how many of the ledger's ended trees the origin has been told of
 	Epoch   int64            // when now was 0, in ms since 1970
+	fetched int              // how many outcomes Outcomes has returned
 	spare   []acker.Update
 	replays map[acker.Root]string // IDs of the dead letters whose replays have begun: see SealReplays
 	// Ceiling is how far the event time of a tuple can advance the origin. Beyond it only reach does, for a bolt or a partitioned spout.
@@ -381,7 +382,15 @@ func (t *Tracker) Outcomes(dst []acker.Outcome[Message]) []acker.Outcome[Message
 		t.settled = 0
 	}
 	t.forgetFailedReplays()
+	t.fetched += len(t.ledger.Ended())
 	return t.ledger.Outcomes(dst)
+}
+
+// OutcomesSoFar returns how many outcomes Outcomes has returned or would return now.
+func (t *Tracker) OutcomesSoFar() int {
+	t.lock()
+	defer t.unlock()
+	return t.fetched + len(t.ledger.Ended())
 }
 
 // Has reports whether a tree is open.

@@ -118,6 +118,15 @@ class RedStormBoltTest < Minitest::Test
     end
   end
 
+  def test_the_context_has_the_names_of_storm
+    bolt(<<~RUBY) do |host|
+      on_receive { |_| context.getComponentTasks(context.this_component_id)[context.getThisTaskIndex] == context.get_this_task_id }
+    RUBY
+      host.tuple("a")
+      assert_equal [true], host.read["tuple"]
+    end
+  end
+
   def test_every_way_to_ask_a_tuple
     bolt(<<~RUBY, inputs: { "source" => %w[word count] }) do |host|
       on_receive do |t|
