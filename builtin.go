@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -16,6 +17,7 @@ type Outline struct {
 	Config  Config            // its configuration, unless the topology sets the same keys
 	Keeps   Fields            // of a Keeper: the fields whose values begin its keys; nil: it is none
 	Tells   bool              // it is a Teller
+	Rows    rowkind.Outline   // of its default stream
 	// Types returns the types of its output fields that derive from those of its inputs, by stream. nil: there are none.
 	Types func(inputs []Types) map[string]Types
 	// Schema returns the types of a spout's columns. It may read files, so it is only called for TypesOption. nil: the spout has none.

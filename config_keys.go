@@ -105,7 +105,7 @@ const (
 	// columns in the field row, with "" for those that the query does not read.
 	CallSignature = "gstorm.call.signature"
 	// OrderKey says that a function of SQL emits its results in order by a key, also if calls are retried. It lists the numbers of the
-	// key's columns in the field row, as strings. With an empty list all rows have the same key.
+	// key's columns in the field row, as strings. With an empty list all rows have the same key. For a step of a flow it lists fields.
 	OrderKey = "gstorm.order.key"
 	// ConcurrencyOrdered says that the concurrent steps of a flow emit their results in the order in which the tuples arrived.
 	ConcurrencyOrdered = "gstorm.concurrency.ordered"
@@ -135,6 +135,16 @@ const (
 	TimeOptional = "gstorm.time.optional"
 	// TimeLag is how many seconds older than the latest tuple before it a spout's tuple may be. Windows wait that much longer.
 	TimeLag = "gstorm.time.lag.secs"
+	// TimeLateness is for how many seconds of event time a closed window takes late rows, if it corrects its results; see TimeRevises.
+	TimeLateness = "gstorm.time.lateness.secs"
+	// TimeLatenessWindows is how many closed windows, one for each key, a task keeps for that.
+	TimeLatenessWindows = "gstorm.time.lateness.windows"
+	// TimeRevises says when a bolt emits the result of a window again: "after-end", "when-late" or "always". gstorm sets it.
+	TimeRevises = "gstorm.time.revises"
+	// StreamKind is "table" if the rows of a component's default stream replace earlier ones. gstorm sets it.
+	StreamKind = "gstorm.stream.kind"
+	// StreamKey has the fields that identify a row of such a table, if they are known. gstorm sets it.
+	StreamKey = "gstorm.stream.key"
 	// TimeIdle is after how many seconds without a tuple windows no longer wait for a spout's task.
 	TimeIdle = "gstorm.time.idle.secs"
 	// TimeAhead is how many seconds the times of a spout's tuples may be ahead of those of the slowest spout before the same windows.

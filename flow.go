@@ -223,6 +223,12 @@ func (f *Flow) InZone(name string) *Flow { return f.windowWith("InZone", "zone",
 // Offset has the tumbling, sliding or calendar window before it start later, such as 6 hours for days that start at 06:00.
 func (f *Flow) Offset(d time.Duration) *Flow { return f.windowWith("Offset", "offset", d.Seconds()) }
 
+// Lateness has the window before it emit its result again for each row that comes up to so long after it has closed. With 0, a window
+// whose results go to a table does not do that by default.
+func (f *Flow) Lateness(allowed time.Duration) *Flow {
+	return f.windowWith("Lateness", "lateness", allowed.Seconds())
+}
+
 // Early has the window before it also emit results while it is open: at this interval if it has changed, or with 0 on every update. Its
 // results then have the field final, which is false in the early ones.
 func (f *Flow) Early(every time.Duration) *Flow {

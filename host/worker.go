@@ -31,6 +31,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/functions"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // Worker runs the tasks of one plan. Run is called once; all other methods may be called from any goroutine, also before
@@ -125,7 +126,7 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 	w.env.Sinks = sink.NewSet(w.env.Drain)
 	if w.options.Commits == nil {
 		w.env.Atomic = slices.ContainsFunc(w.env.Plan.Components, func(c plan.Component) bool {
-			return c.Config[gstorm.States] != nil || c.HasErrorRules() || c.OrdersCalls()
+			return c.Config[gstorm.States] != nil || c.HasErrorRules() || c.OrdersCalls() && c.IsSQLFunction() || c.Revision() == rowkind.Always
 		})
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/adapters"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/model/typing"
 	"github.com/gstorm/gstorm/stream/sql"
 )
@@ -35,6 +36,7 @@ func Describe(ctx context.Context, t *gstorm.Topology, o Options) (*gstorm.Topol
 	problems := sql.Settle(&described, o.builtins().Outline)
 	problems = append(problems, described.SettleBuiltins(o.builtins().Outline)...)
 	problems = append(problems, typing.Settle(&described, o.builtins().Outline)...)
+	problems = append(problems, tables.Settle(&described, o.builtins().Outline)...)
 	if len(problems.Errors()) > 0 {
 		return nil, problems
 	}

@@ -42,6 +42,7 @@ func countDefinition() catalog.Definition {
 				return b
 			}}
 			made.Keeps = append(gstorm.Fields{}, by...)
+			made.Rows.Table, made.Rows.Key = true, made.Keeps
 			if every > 0 {
 				made.Config = gstorm.Config{gstorm.TopologyTickFreq: every.Seconds()}
 			} else if v.Has("every") {

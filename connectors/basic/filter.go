@@ -44,6 +44,7 @@ func filterDefinition() catalog.Definition {
 				streams = append(streams, rejectedStream)
 			}
 			outline, err := passing(inputs, streams...)
+			outline.Rows.Filters = true
 			return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
 				return &filterBolt{when: when.ForTask(), text: v.Text("when"), rejected: v.Bool("rejected")}
 			}}, err

@@ -77,6 +77,8 @@ type bolt struct {
 	first      bool      // this is the component's first task
 	own        bool      // the task has its keys for itself
 	late       late.Tuples
+	policy     *late.Policy // nil: the host has none
+	revised    *Sliding     // the windows, if they follow the policy
 	deferred   deferredTuples
 	early      earlyResults
 	showing    bool // ShowState closes the windows, so their results are not final
@@ -136,7 +138,7 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if b.owned {
 		key = b.owner + key
 	}
-	inTime, err := b.add(key, at, late.Watermark(out), values, t)
+	inTime, err := b.add(key, at, values, t, out)
 	if err != nil {
 		return b.explain(err)
 	}
@@ -155,8 +157,12 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 }
 
 // add adds the values of a tuple to its windows, or defers them. It returns false if the tuple is late.
-func (b *bolt) add(key string, at, watermark int64, values []any, t *gstorm.Tuple) (inTime bool, err error) {
-	if at < watermark {
+func (b *bolt) add(key string, at int64, values []any, t *gstorm.Tuple, out *gstorm.Collector) (inTime bool, err error) {
+	watermark := late.Watermark(out)
+	if b.revised != nil {
+		b.policy.Note(at, watermark)
+	}
+	if at < watermark && !b.policy.Corrects() {
 		switch v, err := b.windows.judge(at, watermark, values); {
 		case err != nil, v == tooLate:
 			return false, err
@@ -171,12 +177,16 @@ func (b *bolt) add(key string, at, watermark int64, values []any, t *gstorm.Tupl
 			return true, err
 		}
 	}
-	return b.addNow(key, at, values)
+	return b.addNow(key, at, values, out)
 }
 
-func (b *bolt) addNow(key string, at int64, values []any) (inTime bool, err error) {
+func (b *bolt) addNow(key string, at int64, values []any, out *gstorm.Collector) (inTime bool, err error) {
 	if inTime, err = b.windows.Add(key, at, values); inTime && err == nil {
 		b.updated(key, at)
+		b.warnOfSplit(at)
+		if err := b.correct(key, out); err != nil {
+			out.Lost(err) // not returned: the tuple would come again, and be counted twice
+		}
 	}
 	return inTime, err
 }
@@ -310,14 +320,12 @@ func (b *bolt) arguments(t *gstorm.Tuple, places []int, viewed []any) ([]any, er
 func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (err error) {
 	defer spill.Recover(&err)
 	b.spilled.begin()
-	if to.After(b.reached) && to.UnixMilli() != math.MaxInt64 {
-		b.reached = to
-	}
+	b.reach(to)
 	var errs []error
 	var tooLate []*deferredTuple
 	for d := b.deferred.take(to.UnixMilli()); d != nil; d = b.deferred.take(to.UnixMilli()) {
 		errs = append(errs, b.emit(d.watermark, out))
-		inTime, err := b.addNow(d.key, d.at, d.values)
+		inTime, err := b.addNow(d.key, d.at, d.values, out)
 		if errs = append(errs, err); !inTime {
 			tooLate = append(tooLate, d)
 		}

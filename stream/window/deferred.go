@@ -31,7 +31,7 @@ func (s *Sliding) judge(at, watermark int64, values []any) (verdict, error) {
 		return addNow, err
 	case s.lastEnd(pane) <= closed:
 		return tooLate, nil
-	case s.closed >= closed || floor(pane-s.length, s.slide)+s.slide+s.length > closed:
+	case s.closed >= closed || s.firstEnd(pane) > closed:
 		return addNow, nil
 	}
 	return addLater, nil

@@ -41,6 +41,7 @@ func Definition() catalog.Definition {
 			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields have windows of their own. With `[window_start, window_end]` it merges what another `window` emitted for the same window"},
 			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
 			{Name: "early", Type: catalog.Interval, Least: 0.001, Doc: "also emit [early results](docs/concepts/windows.md#early-results) of open windows: `true` on every update, or a number for every so many seconds"},
+			{Name: "lateness", Type: catalog.Seconds, Doc: "[allowed lateness](docs/concepts/late-rows.md) of windows with `length` or `calendar`: a row that comes within it has the result emitted again. Windows into tables have a default"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},
 			expression.SQLOption(),
 		},
@@ -117,6 +118,7 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 	}
 	outline.Types = typesOf(v, inputs)
 	outline.Keeps = append(gstorm.Fields{}, b.by...)
+	b.declareRows(v, &outline)
 	b.fields = fields
 	b.layout = layout(v, aggregates)
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
@@ -168,6 +170,8 @@ func open(v catalog.Values, bounds Bounds, aggregates []Aggregate) (windows, err
 		return nil, errors.New("it needs one of the options length (such as 60 seconds), calendar (such as month), gap (for sessions), tuples (for a number of them) and call (for functions)")
 	case v.Has("offset") && (v.Has("gap") || v.Has("tuples")):
 		return nil, errors.New("option offset is only for windows with the option length or calendar")
+	case v.Has("lateness") && (v.Has("gap") || v.Has("tuples")):
+		return nil, errors.New("option lateness is only for windows with the option length or calendar")
 	case v.Has("calendar") && v.Has("slide"):
 		return nil, errors.New("option slide is not for windows by the calendar")
 	case v.Has("gap") && v.Has("slide"):

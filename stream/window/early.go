@@ -86,7 +86,7 @@ func (s *Sliding) slot(_ string, at int64) int64 { return floor(s.unit(at), s.wi
 
 // eachOpen implements windows.
 func (s *Sliding) eachOpen(f func(update)) {
-	for _, p := range s.panes {
+	for _, p := range s.open() {
 		for _, key := range p.keys {
 			f(update{key, p.from})
 		}
@@ -103,15 +103,15 @@ func (s *Sliding) preview(updates []update, emit func(*Closed)) {
 			done = s.closed
 		}
 		if last := s.lastEnd(u.at); last > done {
-			s.previewPane(u, floor(max(u.at, done)-s.length, s.slide)+s.slide+s.length, emit)
+			s.previewPane(u, s.firstEnd(max(u.at, done)), last, emit)
 			done = last
 		}
 	}
 }
 
-// previewPane emits the windows of a key that contain a pane, from the one that ends at first on. Each window is merged from its
+// previewPane emits the windows of a key that contain a pane, and end from first to last. Each window is merged from its
 // part before the pane and the rest. These parts grow from one window to the next, so the time is linear in the number of panes.
-func (s *Sliding) previewPane(u update, first int64, emit func(*Closed)) {
+func (s *Sliding) previewPane(u update, first, last int64, emit func(*Closed)) {
 	pivot, found := s.find(u.at)
 	if !found {
 		return
@@ -137,7 +137,7 @@ func (s *Sliding) previewPane(u update, first int64, emit func(*Closed)) {
 		}
 	}
 	next, before := pivot, len(starts)-1
-	for end := first; end <= s.lastEnd(u.at); end += s.slide {
+	for end := first; end <= last; end += s.slide {
 		for ; next < len(s.panes) && s.panes[next].from < end; next++ {
 			if row, has := s.whole(s.panes[next], u.key); has {
 				parts.merge(rest, s.panes[next].table, row)

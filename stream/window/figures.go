@@ -44,6 +44,9 @@ func shortDuration(d time.Duration) string {
 func (b *bolt) Operators() []stats.Operator {
 	o := b.probe.Report(stats.WindowOperator, b.about)
 	o.Entries = uint64(b.Keys() + len(b.deferred.waiting))
+	if s := b.revised; s != nil {
+		o.Entries, o.Corrections = o.Entries+uint64(s.windows-s.kept*paneWindows), s.policy.Corrections()
+	}
 	if open := b.windows.describeOpen(); open.Count > 0 {
 		o.Windows = &open
 	}
@@ -64,7 +67,7 @@ func (s *Sliding) describeOpen() stats.OpenWindows {
 	if s.length != s.slide && open.Count <= mostInspected && !s.spilled.used() {
 		open.Count = s.countOverlapping()
 	}
-	for _, p := range s.panes {
+	for _, p := range s.open() {
 		if p.restored {
 			open.Rows = 0
 			break
@@ -77,7 +80,7 @@ func (s *Sliding) describeOpen() stats.OpenWindows {
 // countOverlapping returns the number of open windows of all keys.
 func (s *Sliding) countOverlapping() (count uint64) {
 	counted := map[string]int64{} // the end of each key's last counted window
-	for _, p := range s.panes {
+	for _, p := range s.open() {
 		last := s.lastEnd(p.from)
 		for _, key := range p.keys {
 			after := max(p.from, s.closed)

@@ -127,6 +127,9 @@ func (b *bolt) load(key string, numbers []int64, value []byte) error {
 // ShowState emits the windows that are open, the one that closes next first. It implements gstorm.Shower.
 func (b *bolt) ShowState(ctx context.Context, out *gstorm.Collector) error {
 	b.showing = true
+	if s, is := b.windows.(*Sliding); is {
+		s.keepClosed()
+	}
 	return b.Advance(ctx, gstorm.EndOfTime, out)
 }
 

@@ -81,6 +81,7 @@ type Sliding struct {
 	spilled  *spilled // nil: the groups stay in memory
 	hasItems bool
 	closing  // of windows that overlap
+	retention
 }
 
 // pane is a part of all windows that it is in: these begin and end at bounds of panes. So each value is added once, however many
@@ -145,30 +146,41 @@ func (s *Sliding) Add(key string, at int64, values []any) (inTime bool, err erro
 	if err := s.check.check(values); err != nil {
 		return true, err
 	}
-	if s.partial != nil && s.partial.has(s.lastEnd(floor(s.unit(at), s.width)), key) {
+	if s.partial != nil && !s.policy.Corrects() && s.partial.has(s.lastEnd(floor(s.unit(at), s.width)), key) {
 		return false, nil
 	}
 	if s.recent == nil || at < s.recent.start || at >= s.recent.end {
 		from := floor(s.unit(at), s.width)
-		if s.lastEnd(from) <= s.closed {
+		if !s.admits(from) {
 			return false, nil
 		}
-		s.recent = s.pane(from)
+		s.enter(from)
 	}
 	if len(s.blocks) > 0 && s.recent.from < s.closed {
 		s.outdate(s.recent.from)
 	}
-	s.recent.added++
-	if s.spilled != nil {
-		s.addCounted(s.recent, key, at, values)
+	p := s.recent
+	if isKept := s.kept > 0 && p.from <= s.panes[s.kept-1].from; !isKept {
+		s.addTo(p, key, at, values)
 		return true, nil
 	}
-	row := s.recent.row(key)
-	s.recent.table.add(row, at, values)
-	if s.saving {
-		s.recent.marks.change(row)
-	}
+	s.windows -= p.size()
+	s.addTo(p, key, at, values)
+	s.windows += p.size()
 	return true, nil
+}
+
+func (s *Sliding) addTo(p *pane, key string, at int64, values []any) {
+	p.added++
+	if s.spilled != nil {
+		s.addCounted(p, key, at, values)
+		return
+	}
+	row := p.row(key)
+	p.table.add(row, at, values)
+	if s.saving {
+		p.marks.change(row)
+	}
 }
 
 // Advance closes the windows that end at a time or before it, the earliest first. emit must not call s. At the end of time, which
@@ -180,41 +192,40 @@ func (s *Sliding) Advance(to int64, emit func(*Closed)) {
 }
 
 // behind implements windows.
-func (s *Sliding) behind() bool { return len(s.panes) > 0 && s.nextEnd() <= max(s.closed, s.target) }
+func (s *Sliding) behind() bool {
+	return len(s.panes) > s.kept && s.nextEnd() <= max(s.closed, s.target)
+}
 
 // advance implements windows.
 func (s *Sliding) advance(to int64, emit func(*Closed)) {
+	defer s.expire()
 	s.target = max(s.target, s.closed, s.unit(to))
 	for stop := false; s.behind(); {
 		if stop {
 			return
 		}
-		end := s.nextEnd()
+		end, first := s.nextEnd(), s.open()[0]
 		s.recent = nil
-		if s.length == s.slide && s.panes[0].spilled != nil {
+		isLarge := s.length == s.slide && first.spilled != nil
+		if isLarge && !s.retains(first) {
 			s.closePortion(emit)
 			break
 		}
-		if stop = s.stops && s.spilledPanes(end) != nil; !stop {
+		switch stop = s.stops && s.spilledPanes(end) != nil; {
+		case s.wasEmitted(end):
+		case !stop:
 			s.close(end, emit)
-		} else if !s.closeOverlapping(end, emit) {
+		case !s.closeOverlapping(end, emit):
 			return
 		}
 		s.closed = end
-		over := slices.IndexFunc(s.panes, func(p *pane) bool { return s.lastEnd(p.from) > s.closed })
-		if over < 0 {
-			over = len(s.panes)
-		}
-		if s.saving {
-			s.over = append(s.over, s.panes[:over]...)
-		} else {
-			for _, p := range s.panes[:over] {
-				s.discard(p, nil)
-			}
-		}
-		s.panes = slices.Delete(s.panes, 0, over)
+		s.keepClosed()
+		s.expire()
 		next := s.closed + s.slide - s.length
 		maps.DeleteFunc(s.blocks, func(b block, _ *groups) bool { return b.from < next })
+		if isLarge {
+			break
+		}
 	}
 	if s.closed = s.target; s.partial != nil && s.partial.End <= s.closed {
 		s.partial = nil
@@ -223,7 +234,7 @@ func (s *Sliding) advance(to int64, emit func(*Closed)) {
 
 // Next returns when the next window with values ends. ok is false if there is none.
 func (s *Sliding) Next() (end int64, ok bool) {
-	if len(s.panes) == 0 {
+	if len(s.open()) == 0 {
 		return 0, false
 	}
 	return s.moment(s.nextEnd()), true
@@ -232,10 +243,9 @@ func (s *Sliding) Next() (end int64, ok bool) {
 // nextEnd returns the end of the next window that has values, in units.
 func (s *Sliding) nextEnd() int64 {
 	if s.length == s.slide { // it may have closed in part
-		return s.lastEnd(s.panes[0].from)
+		return s.lastEnd(s.open()[0].from)
 	}
-	after := max(s.panes[0].from, s.closed) // a late value is only in the windows that are still open
-	return floor(after-s.length, s.slide) + s.slide + s.length
+	return s.firstEnd(max(s.open()[0].from, s.closed)) // its earlier windows were emitted
 }
 
 // lastEnd returns the end of the last window that a pane is in, in units.
@@ -356,6 +366,9 @@ func (s *Sliding) save(out *saver) error {
 	s.over = nil
 	var errs []error
 	for _, p := range s.panes {
+		if len(p.marks.changed) == 0 {
+			continue
+		}
 		errs = append(errs, p.marks.save(func(row int, known bool) error {
 			return p.table.save(out, name{key: p.keys[row]}.with(p.from), row, known)
 		}))
@@ -383,10 +396,8 @@ func (s *Sliding) load(key string, numbers []int64, in *reader) error {
 }
 
 func (s *Sliding) groupCount() (groups int) {
-	for _, p := range s.panes {
-		if groups += len(p.keys); p.spilled != nil {
-			groups += p.spilled.only
-		}
+	for _, p := range s.open() {
+		groups += p.size()
 	}
 	return groups
 }

@@ -200,6 +200,17 @@ func (d *spilled) sort(key string, value []byte, windows string, numbers []int64
 // Restored implements spill.Restorer.
 func (b *bolt) Restored() (err error) {
 	defer spill.Recover(&err)
+	if err := b.loadSorted(); err != nil {
+		return err
+	}
+	if s, is := b.windows.(*Sliding); is && b.policy != nil {
+		s.resumeKept(b.policy)
+	}
+	return nil
+}
+
+// loadSorted loads the values that sort has kept.
+func (b *bolt) loadSorted() error {
 	d := b.spilled
 	if d == nil {
 		return nil

@@ -20,7 +20,7 @@ const { versionOptions } = require('./stateful/states');
  * @property {(id: string, bolt: unknown, options?: ComponentOptions) => Definition} bolt declares a bolt
  */
 
-const ALIGNED = ['zone', 'offset', 'early']; // the options of windows that start at the same times for all groups
+const ALIGNED = ['zone', 'offset', 'early', 'lateness']; // the options of windows that start together for all groups
 
 /**
  * The tuples of a spout or of a step. Each method returns the flow behind one more step. Steps that follow each other without a grouping

@@ -85,11 +85,13 @@ export interface FlowWindowOptions {
   offset?: number;
   /** Also emit results of open windows: with true on every update, with a number every so many seconds. Results then have the field final. */
   early?: boolean | number;
+  /** For how many seconds a closed window takes late rows, and emits its result again. */
+  lateness?: number;
 }
 
 /** O, if it has only the options of Known. A type parameter would allow others. */
 type Only<O, Known> = O & Record<Exclude<keyof O, keyof Known>, never>;
-type SessionOptions = Omit<FlowWindowOptions, 'offset'>;
+type SessionOptions = Omit<FlowWindowOptions, 'offset' | 'lateness'>;
 type CountOptions = SessionOptions & { slide?: number };
 
 export interface JoinOptions<F extends string = string> {

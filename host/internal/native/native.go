@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/gosdk/timercall"
+	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/sql/lockstep"
 )
@@ -43,6 +44,9 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 		b.time = newTimeBolt(b, timed, t.BeginsTrees())
 		b.sink.time, t.Unfinished, t.Settle = b.time, b.time.waiting, b.time.catchUp
 		t.Env.Watermarks.AddBolt(t.Reporter, b.time.tracker, b.time.tell)
+		if windows, has := bolt.(late.Bolt); has {
+			windows.SetLateness(t.Env.Watermarks.AddPolicy(t.Reporter, t.Env.Checkpoints != nil))
+		}
 	}
 	if t.Component.ToldCalls() {
 		called, ok := bolt.(gstorm.CallBolt)

@@ -17,7 +17,8 @@ import (
 // computed these rows already. So the host withholds their results, and the rows wait behind the failed one, as those do that a bolt with
 // state returns. They then pass the process again without arguments, which is no call, and get their withheld results.
 //
-// The results are in no checkpoint, and end with their process. The function is then called again.
+// The results are in no checkpoint, and end with their process. The function is then called again. So is a step of a flow with that setting,
+// whose results are discarded instead.
 
 // withheldResults are those results. The reader and the writer of a session use them.
 type withheldResults struct {
@@ -133,7 +134,9 @@ func (s *boltSession) defersCall(id uint64) bool {
 		return false
 	}
 	for _, result := range s.held.take(id, id, true) {
-		s.withheld.add(&call, &result)
+		if s.Component.IsSQLFunction() {
+			s.withheld.add(&call, &result)
+		}
 	}
 	s.InFlight.Answer(id, id, func(_ uint64, f *intake.Tuple) { s.FailTuple(f, nil, id) })
 	return true

@@ -129,7 +129,11 @@ func (r *resultReader) answerInOrder(t *intake.Tuple, results int, now time.Time
 	}
 	call := r.InFlight.TakeRow(id, r.Out.Random)
 	for range results {
-		r.withheld.add(call, r.keepResult(call, now))
+		if r.calls {
+			r.withheld.add(call, r.keepResult(call, now))
+		} else {
+			r.message.JSON(nil)
+		}
 	}
 	r.FailTuple(call, nil, id)
 	if t.Len() == 0 {
@@ -139,7 +143,11 @@ func (r *resultReader) answerInOrder(t *intake.Tuple, results int, now time.Time
 
 // keepResult returns the next result, to be sent later.
 func (r *resultReader) keepResult(call *intake.Tuple, now time.Time) *heldEmit {
-	result := &gstorm.Tuple{JSON: r.message.JSON(rowOf(call))}
+	var row []byte
+	if r.calls {
+		row = rowOf(call)
+	}
+	result := &gstorm.Tuple{JSON: r.message.JSON(row)}
 	targets, err := r.Out.Route(gstorm.DefaultStream, 0, result, r.arity)
 	if err != nil {
 		r.lose(0, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/keys"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/value/errorclass"
 	"github.com/gstorm/gstorm/internal/value/record"
@@ -309,7 +310,7 @@ func (t *Task) KeyOf(tuple gstorm.Tuple) string {
 		return ""
 	case tuple.Source == timerSource:
 		return timerOf(&tuple).Key
-	case t.Component.OrdersCalls():
+	case t.Component.OrdersCalls() && t.Component.IsSQLFunction():
 		numbers, _, _ := t.Component.Config.Strings(gstorm.OrderKey) // Validate has checked it
 		row, _ := tuple.String("row")                                // the query reports a call without one
 		return callrow.Key(row, numbers)
@@ -319,6 +320,9 @@ func (t *Task) KeyOf(tuple gstorm.Tuple) string {
 	if t.keys.byInput == nil {
 		t.keys.byInput = map[[2]string]*keys.Reader{}
 		for _, in := range t.Component.Inputs {
+			if t.Component.OrdersCalls() {
+				in.Grouping, in.Fields = gstorm.FieldsGrouping, plan.Names(t.Component.Config[gstorm.OrderKey])
+			}
 			if in.Grouping == gstorm.FieldsGrouping || t.Memory.Table != nil {
 				t.keys.byInput[[2]string{in.From, in.StreamID()}] = &keys.Reader{Fields: in.Fields}
 			}

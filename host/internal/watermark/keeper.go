@@ -57,12 +57,13 @@ type boltClock struct {
 	tracker *tree.Tracker
 	tell    func(reached int64)
 	clock   *progress.Clock
-	last    int64     // what the bolt was told last
-	reached int64     // the watermark at the last check
-	moved   time.Time // when that was another time than before
-	stored  int64     // what the last checkpoint has of last
-	ended   bool      // it has plan.EndOfInputKey
-	behind  []string  // its keys of the form plan.BehindKey
+	last    int64      // what the bolt was told last
+	reached int64      // the watermark at the last check
+	moved   time.Time  // when that was another time than before
+	stored  int64      // what the last checkpoint has of last
+	ended   bool       // it has plan.EndOfInputKey
+	floor   *taskFloor // nil: the bolt has no windows
+	behind  []string   // its keys of the form plan.BehindKey
 }
 
 // NewKeeper returns nil if no component of the plan needs watermarks. started is when the clock of the trackers was 0. send passes
@@ -106,6 +107,7 @@ func (k *Keeper) Changes(now int64, add func(state.Change)) {
 	for i := range k.bolts {
 		b := &k.bolts[i]
 		b.noteEnd(now, add)
+		b.floorChanges(now, add)
 		if b.task.Index > 0 || b.last == b.stored || b.last == math.MinInt64 || b.last == progress.End {
 			continue // all tasks are told the same
 		}
@@ -119,6 +121,9 @@ func (k *Keeper) Restore(change *state.Change) error {
 	if k == nil {
 		return nil
 	}
+	if isFloor, err := k.restoreFloor(change); isFloor {
+		return err
+	}
 	at, err := strconv.ParseInt(string(change.Value), 10, 64)
 	if err != nil {
 		return err
@@ -128,6 +133,7 @@ func (k *Keeper) Restore(change *state.Change) error {
 	}
 	for i := range k.bolts {
 		k.bolts[i].restoreBehind(change)
+		k.noteForFloor(&k.bolts[i], change, at)
 		if b := &k.bolts[i]; change.Key == "[]" && b.task.Component.ID == change.Component {
 			b.clock.Resume(at)
 			b.stored = at

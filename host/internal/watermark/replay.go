@@ -37,7 +37,11 @@ func (k *Keeper) watermarkOf(b *boltClock, now int64) int64 {
 	if k.replay == nil {
 		return b.clock.Reached(now)
 	}
-	if reached, ok := k.replay.Watermark(b.task.Component); ok {
+	reached, isRebuilt := k.replay.Watermark(b.task.Component)
+	if b.floor != nil {
+		b.floor.Paused.Store(isRebuilt)
+	}
+	if isRebuilt {
 		return max(reached, b.reached)
 	}
 	b.clock.Resume(b.reached)

@@ -65,6 +65,9 @@ func (k *Keeper) Restored() {
 	if k == nil {
 		return
 	}
+	for _, b := range k.bolts {
+		b.floor.migrate(b.ended)
+	}
 	for _, l := range k.spouts {
 		if w := l.watermarks; w != nil {
 			w.progress.stored = w.progress.resumesAt(l.task.Index, len(l.task.Component.TaskIDs))

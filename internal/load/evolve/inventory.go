@@ -33,6 +33,7 @@ type holdings struct {
 	cut       map[string]json.RawMessage // the offsets of a spout
 	watermark *int64                     // of a bolt; nil: it has none
 	ended     bool                       // see plan.EndOfInputKey
+	hasFloor  bool                       // see plan.FloorKey
 	behind    bool                       // see plan.BehindKey
 }
 

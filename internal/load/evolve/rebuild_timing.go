@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // A sink that is continued has the former version's results up to the watermark of the cut, and the new version's after it. This file finds
@@ -73,17 +74,12 @@ func (r *rebuilding) continuesAfter(id string) bool {
 	return slices.ContainsFunc(r.spec.Exits, func(e plan.Exit) bool { return !e.Upserts && slices.Contains(r.upstream(e.From), id) })
 }
 
-// warnOfFlushedWindows names the outputs in which new input would replace the result of a window that the end of the former input has closed.
+// warnOfFlushedWindows names the bolts that revise their results, but whose former version has deleted its open windows at the end of its input.
 func (r *rebuilding) warnOfFlushedWindows() {
 	for _, c := range r.version.Components {
-		if !r.stored(c.ID).ended || !r.afterWindows(c.ID) || r.branch[c.ID] && !r.continuesAfter(c.ID) {
-			continue
-		}
-		for _, e := range r.edgesFrom(c.ID) {
-			if r.isOutput(e.To) && r.exitOf(e).Upserts {
-				r.Warnings = append(r.Warnings, fmt.Sprintf("%s has emitted its open windows when its input ended, so new rows of those windows would replace their results in %s "+
-					"by partial ones: %s --write computes them from all rows", c.ID, e.To, flag(Rebuild, shortName(e.To))))
-			}
+		if h := r.stored(c.ID); h.ended && !h.hasFloor && c.Revision() != rowkind.Never && !r.branch[c.ID] && !r.startsEmpty(c.ID) {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s has deleted its open windows when its input ended, so new rows of those windows become dead letters: "+
+				"%s --write computes them from all rows, and keeps them from then on", c.ID, flag(Rebuild, shortName(c.ID))))
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/survey"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
+	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/model/typing"
 	"github.com/gstorm/gstorm/stream/sql"
 )
@@ -110,7 +111,7 @@ func (l Loader) inspect(ctx context.Context, session adapters.Session, s Selecti
 	}
 	l.typeOptions(t)
 	t.SettleBuiltins(l.Builtins.Outline)
-	types := typing.Settle(t, l.Builtins.Outline)
+	types := slices.Concat(typing.Settle(t, l.Builtins.Outline), tables.Settle(t, l.Builtins.Outline))
 	launches, problems := adapters.Launches(session, s.Request.Logger) // they depend on the configuration and on the fields of flows
 	whole := *t                                                        // t keeps only the problems that the file's process has reported
 	_, references := secrets.Check(t)

@@ -1,4 +1,5 @@
-// Package late handles tuples that come to an operator after their time: they go to the stream late or are reported as lost, and are counted.
+// Package late handles tuples that come to an operator after their time. A [Policy] lets them correct closed windows. The others go to the
+// stream late or are reported as lost, and are counted.
 package late
 
 import (

@@ -11,8 +11,8 @@ func (c *Component) IsSQLFunction() bool {
 	return strings.HasSuffix(c.Visible().ID, "()") && len(c.Inputs) > 0
 }
 
-// OrdersCalls reports whether the component is a function of SQL with gstorm.OrderKey.
-func (c *Component) OrdersCalls() bool { return c.Config[gstorm.OrderKey] != nil && c.IsSQLFunction() }
+// OrdersCalls reports whether the component is a function of SQL or a step with gstorm.OrderKey.
+func (c *Component) OrdersCalls() bool { return c.Component.Config[gstorm.OrderKey] != nil }
 
 // OnlyComputes reports whether the component is a function of SQL, or steps of a flow without state. Its code can neither emit, ack nor
 // hold tuples by itself.

@@ -174,7 +174,7 @@ func (p *Plan) connect() error {
 			if from == nil {
 				return fmt.Errorf("component %q: unknown source %q", to.ID, in.From)
 			}
-			in = routeByRow(to, in, from.Outputs[in.StreamID()].Fields)
+			in = routeByRow(to, routeInOrder(to, in), from.Outputs[in.StreamID()].Fields)
 			consumer := Consumer{Component: to.ID, Grouping: in.Grouping, Chooser: in.Chooser, Forward: forwards(from, to, in.Grouping)}
 			for _, f := range in.Fields {
 				at := from.Outputs[in.StreamID()].Fields.Index(f)

@@ -39,6 +39,9 @@ const EndOfInputKey = "[0]"
 // BehindKey is the format of the key in state.Time that a bolt's task, by its index, has until it has emitted all results up to its watermark.
 const BehindKey = "[1,%d]"
 
+// FloorKey is the format of the key in state.Time under which a bolt's task, by its index, stores its late.Floor.
+const FloorKey = `["floor",%d]`
+
 // ProgressComponent is the component under which checkpoints store a Progress.
 const ProgressComponent = "gstorm.rebuild"
 

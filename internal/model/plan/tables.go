@@ -59,7 +59,7 @@ func (p *Plan) CapturesIntoState(spout *Component) (some, only bool) {
 }
 
 // CapturedTables returns the option tables of a change spout.
-func (c *Component) CapturedTables() []string { return names(c.Implementation.Options["tables"]) }
+func (c *Component) CapturedTables() []string { return Names(c.Implementation.Options["tables"]) }
 
 // awaitedAs reports whether the component is a spout that the lookups of an input with a role wait for. Versions need only their watermarks,
 // except those of a snapshot, which come in the order of their keys. Other spouts than these may never pause.
@@ -109,12 +109,12 @@ func (c *Component) HasEventTime() bool {
 
 // role returns how a bolt uses an input, as gstorm.Lookups has it.
 func (p *Plan) role(bolt *Component, input int) string {
-	if roles := names(bolt.Config[gstorm.Lookups]); bolt.isOneOf("sql") && input < len(roles) {
+	if roles := Names(bolt.Config[gstorm.Lookups]); bolt.isOneOf("sql") && input < len(roles) {
 		return roles[input]
 	}
 	options := bolt.Implementation.Options
-	sides := names(options["sides"])
-	if !bolt.isOneOf("join") || input >= len(sides) || !slices.Contains(names(options["table"]), sides[input]) {
+	sides := Names(options["sides"])
+	if !bolt.isOneOf("join") || input >= len(sides) || !slices.Contains(Names(options["table"]), sides[input]) {
 		return eventtime.Stream
 	}
 	feeders := p.feeders(bolt.Inputs[input].From)

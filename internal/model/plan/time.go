@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // ToldTime reports whether the tasks of a component are told how far time is, because it has timers or is a gstorm.TimeBolt.
@@ -12,10 +13,16 @@ func (c *Component) ToldTime() bool {
 	return c.Kind == gstorm.BoltKind && told && err == nil || c.HasTimers()
 }
 
+// Revision returns gstorm.TimeRevises.
+func (c *Component) Revision() rowkind.Revision {
+	text, _ := c.Component.Config[gstorm.TimeRevises].(string)
+	return rowkind.Revision(text)
+}
+
 // HasCallback reports whether a bolt with timers can handle those of a name.
 func (c *Component) HasCallback(timer string) bool {
 	declared := c.Config[gstorm.TimerNames]
-	return declared == nil || slices.Contains(names(declared), timer)
+	return declared == nil || slices.Contains(Names(declared), timer)
 }
 
 // Timed reports whether any component is told how far time is, so that tuples need a time.

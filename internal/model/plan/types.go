@@ -33,7 +33,7 @@ func (p *Plan) findTypedInputs() {
 			if len(types) == 0 || replaced(c.Inputs, k) {
 				continue
 			}
-			keys := slices.Concat(c.Keys, routeByRow(c, in, stream.Fields).Fields, names(c.Implementation.Options["upsert"]))
+			keys := slices.Concat(c.Keys, routeByRow(c, in, stream.Fields).Fields, Names(c.Implementation.Options["upsert"]))
 			types, keys = withOldKey(c, stream.Fields, types, keys)
 			input := TypedInput{From: in.From, Stream: in.StreamID(), Types: types, Keys: keys}
 			input.Builtin = cmp.Or(p.Component(c.ReadsStateOf()), c).Implementation.Type == gstorm.BuiltinImplementation
@@ -47,7 +47,7 @@ func (p *Plan) findTypedInputs() {
 // therefore needs the form in which the row was written.
 func withOldKey(c *Component, fields gstorm.Fields, types gstorm.Types, keys gstorm.Fields) (gstorm.Types, gstorm.Fields) {
 	const old = "old"
-	key := gstorm.Fields(names(c.Implementation.Options["upsert"]))
+	key := gstorm.Fields(Names(c.Implementation.Options["upsert"]))
 	if c.Implementation.Options["changes"] != true || !fields.Contains(old) || types[old] != "" {
 		return types, keys
 	}

@@ -17,7 +17,7 @@ func routeByRow(c *Component, in gstorm.Input, fields gstorm.Fields) gstorm.Inpu
 	if isChosen || len(c.TaskIDs) == 1 || c.Implementation.Type != gstorm.BuiltinImplementation {
 		return in
 	}
-	key := names(options["upsert"])
+	key := Names(options["upsert"])
 	switch {
 	case options["changes"] == true && (key != nil || options["table"] != nil):
 		in.Grouping, in.Fields = gstorm.Global, nil
@@ -28,18 +28,33 @@ func routeByRow(c *Component, in gstorm.Input, fields gstorm.Fields) gstorm.Inpu
 	return in
 }
 
+// routeInOrder returns an input of a step with a grouping under which one task gets the rows of each gstorm.OrderKey.
+func routeInOrder(c *Component, in gstorm.Input) gstorm.Input {
+	if !c.OrdersCalls() || c.IsSQLFunction() || len(c.TaskIDs) == 1 || in.Grouping == gstorm.Global || in.Grouping == gstorm.All {
+		return in
+	}
+	switch key := Names(c.Config[gstorm.OrderKey]); {
+	case in.Grouping == gstorm.FieldsGrouping && containsAll(key, in.Fields):
+	case len(key) == 0:
+		in.Grouping, in.Fields = gstorm.Global, nil
+	default:
+		in.Grouping, in.Fields = gstorm.FieldsGrouping, key
+	}
+	return in
+}
+
 // declareKeys gives each change spout of one table the key of the sink that applies its changes, so that the spout compares it with the table's.
 func (p *Plan) declareKeys() {
 	for i := range p.Components {
 		options := p.Components[i].Implementation.Options
-		key := names(options["upsert"])
+		key := Names(options["upsert"])
 		if options["changes"] != true || key == nil {
 			continue
 		}
 		for _, in := range p.Components[i].Inputs {
 			from := &p.Component(in.From).Implementation
-			ofColumns := !slices.ContainsFunc(names(from.Options["metadata"]), func(name string) bool { return slices.Contains(key, name) })
-			if captures(from) && ofColumns && from.Options["primary_key"] == nil && len(names(from.Options["tables"])) == 1 {
+			ofColumns := !slices.ContainsFunc(Names(from.Options["metadata"]), func(name string) bool { return slices.Contains(key, name) })
+			if captures(from) && ofColumns && from.Options["primary_key"] == nil && len(Names(from.Options["tables"])) == 1 {
 				from.Options = maps.Clone(from.Options)
 				from.Options["primary_key"] = key
 			}
@@ -77,17 +92,17 @@ func (p *Plan) tagJSON() {
 
 // copiesColumns reports whether a sink applies the changes of a spout column by column. One that stores a whole row as JSON would store its tags.
 func copiesColumns(sink, spout *gstorm.Implementation) bool {
-	isMetadata := func(name string) bool { return slices.Contains(names(spout.Options["metadata"]), name) }
+	isMetadata := func(name string) bool { return slices.Contains(Names(spout.Options["metadata"]), name) }
 	return sink.Type == gstorm.BuiltinImplementation && trait.OfBolt(sink.Name).Has(trait.Columns) && sink.Options["changes"] == true &&
-		!slices.Contains(names(sink.Options["fields"]), "old") && !slices.ContainsFunc(names(sink.Options["upsert"]), isMetadata)
+		!slices.Contains(Names(sink.Options["fields"]), "old") && !slices.ContainsFunc(Names(sink.Options["upsert"]), isMetadata)
 }
 
 func containsAll(all, some []string) bool {
 	return !slices.ContainsFunc(some, func(name string) bool { return !slices.Contains(all, name) })
 }
 
-// names returns the value of an option that takes one name or a list.
-func names(option any) (list []string) {
+// Names returns the value of an option that takes one name or a list.
+func Names(option any) (list []string) {
 	switch option := option.(type) {
 	case string:
 		return []string{option}
@@ -95,7 +110,7 @@ func names(option any) (list []string) {
 		return option
 	case []any:
 		for _, element := range option {
-			list = append(list, names(element)...)
+			list = append(list, Names(element)...)
 		}
 	}
 	return list

@@ -31,6 +31,8 @@ type Operator struct {
 	Out     uint64  `json:"out"`
 	Seconds float64 `json:"seconds"`                 // estimated from a sample of its calls
 	Entries uint64  `json:"state_entries,omitempty"` // now
+	// Corrections is how many results of closed windows it has emitted again for late rows.
+	Corrections uint64 `json:"corrections,omitempty"`
 
 	// Null names the columns that were null in every row of its result.
 	Null    []string     `json:"null,omitempty"`
@@ -159,6 +161,7 @@ func (o *Operator) add(other *Operator) {
 	o.Out += other.Out
 	o.Seconds += other.Seconds
 	o.Entries += other.Entries
+	o.Corrections += other.Corrections
 	o.Join = combined(o.Join, other.Join, (*JoinFigures).add)
 	o.Windows = combined(o.Windows, other.Windows, (*OpenWindows).add)
 	o.Sample = combined(o.Sample, other.Sample, (*Sample).add)

@@ -97,6 +97,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	} else if stage.ReportsErrors() || stage.Defers {
 		made.Config[gstorm.TopologyTickFreq] = 1
 	}
+	declareRows(&made.Outline, p, stage)
 	if roles := stage.LookupRoles(); roles != nil {
 		made.Config[gstorm.Lookups] = roles
 	}

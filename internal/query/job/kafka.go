@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // upsertKafka is the connector of a topic in which a message replaces the one with its key, and a tombstone deletes it.
@@ -123,7 +124,7 @@ func (c *compiler) writeKafka(t *syntax.Table, o options, p *planner.Plan, query
 	if p.Updating {
 		fields = append(fields, Operation)
 	}
-	if o["key"], o["fields"] = "message key", fields; upserts {
+	if o["key"], o["fields"] = rowkind.MessageKey, fields; upserts {
 		deletes := "FALSE"
 		if p.Updating {
 			deletes = Operation + " = 'delete'"

@@ -22,6 +22,7 @@ type keeper struct {
 	sharing
 	log    *slog.Logger
 	late   late.Tuples
+	policy *late.Policy // nil: the host has none
 	tables lookupTables
 	latest time.Time // the highest event time so far
 
@@ -42,6 +43,7 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 		return fmt.Errorf("outside of a worker of gstorm, a query with state has one task, not %d", task.Tasks)
 	}
 	k.late.Open(task)
+	k.useLateness()
 	k.log = task.Logger
 	k.latest = time.UnixMilli(1)
 	return k.query.Open(ctx, task)
@@ -57,6 +59,9 @@ func (k *keeper) Defers() bool {
 
 // Execute implements gstorm.Bolt.
 func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector) error {
+	if k.policy.Keeps() {
+		k.policy.Note(out.EventTime().UnixMilli(), late.Watermark(out))
+	}
 	if k.peers != nil {
 		return k.report(t, out)
 	}
@@ -119,7 +124,7 @@ func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector)
 // Tick implements gstorm.Ticker.
 func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 	k.reportErrors(out)
-	if !k.plan.Ticks && !k.stage.Defers {
+	if !k.plan.Ticks && !k.stage.Defers && !k.policy.Corrects() {
 		return nil
 	}
 	loading := k.tables.loading()
@@ -144,6 +149,7 @@ func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 	}
 	at = k.resultTime(at)
 	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
+	k.expire(to)
 }
 
 func (k *keeper) reportErrors(out *gstorm.Collector) {

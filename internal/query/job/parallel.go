@@ -67,6 +67,7 @@ func (k *keeper) advanceShared(to int64, at time.Time, out *gstorm.Collector) {
 		task.Highest(&present)
 	}
 	task.Advance(to, present, k.resultTime(at).UnixMilli())
+	k.expire(to)
 	k.flow.Rejected(out.Lost)
 }
 

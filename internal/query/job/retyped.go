@@ -103,6 +103,7 @@ func (k *keeper) useFormerTypes() {
 	k.stage = k.plan.Stages[0]
 	k.flow = operator.NewFlow(k.stage.Root, k.plan.Store, k.plan.Context)
 	k.flow.Observe()
+	k.useLateness()
 	k.former, k.stored = nil, nil
 	if k.emitRow != nil {
 		k.EmitBy(k.emitRow)

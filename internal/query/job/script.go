@@ -153,9 +153,13 @@ func (s *script) set(o syntax.Option) {
 		s.parallelism = taskCount(o)
 		return
 	}
+	if o.Name.Text == latenessOption {
+		s.catalog.Lateness = length(o)
+		return
+	}
 	if o.Name.Text != ttlOption {
-		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s', '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
-			o.Name.Text, ttlOption, parallelismOption, reorderOption, typesOption, dialectOption)
+		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s', '%s', '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
+			o.Name.Text, ttlOption, latenessOption, parallelismOption, reorderOption, typesOption, dialectOption)
 	}
 	s.catalog.TTL = length(o)
 }
@@ -257,6 +261,9 @@ func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statemen
 	}
 	if s.catalog.TTL > 0 {
 		statements = append(statements, fmt.Sprintf("SET '%s' = '%d microseconds'", ttlOption, s.catalog.TTL))
+	}
+	if p.Lateness > 0 {
+		statements = append(statements, fmt.Sprintf("SET '%s' = '%d microseconds'", latenessOption, p.Lateness))
 	}
 	if s.catalog.Reorder && p.Reorderable {
 		statements = slices.Insert(statements, 0, setReorder)

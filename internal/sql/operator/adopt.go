@@ -219,12 +219,22 @@ func (a *adoption) adoptGroups(g *Group) {
 			g.seen.Put(group+distinct, value.Row{bits})
 		}
 	})
-	a.each(mainRole, func(key, _ string, stored value.Row) {
+	a.adoptGroupsOf(mainRole, g)
+	if g.Revisable {
+		a.adoptGroupsOf(closedRole, g)
+	}
+}
+
+func (a *adoption) adoptGroupsOf(r role, g *Group) {
+	a.each(r, func(key, _ string, stored value.Row) {
 		e := value.Row{stored[groupRows], arranged(stored[groupKey], a.Key), arranged(stored[groupAccumulators], a.Aggregates), stored[groupResult]}
-		if _, computed := stored[groupResult].([]any); computed {
+		switch emitted, computed := stored[groupResult].([]any); {
+		case computed && g.Windowed: // its accumulators may have late rows that the result lacks
+			e[groupResult] = slices.Concat(e[groupKey].([]any), arranged(emitted[len(a.Key):], a.Aggregates))
+		case computed:
 			e[groupResult] = g.appendRow(value.Row{}, key, e)
 		}
-		g.Groups.Put(key, e)
+		a.to[r].table.Put(key, e)
 	})
 }
 

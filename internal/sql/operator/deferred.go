@@ -57,7 +57,7 @@ func (f *Flow) Hurry() {
 
 // Defers reports whether there are changes that a later Advance emits without further input.
 func (f *Flow) Defers() bool {
-	return slices.ContainsFunc(f.nodes, func(n *Node) bool {
+	return f.context.corrects && f.hasCorrections() || slices.ContainsFunc(f.nodes, func(n *Node) bool {
 		o, is := n.Operator.(*Analytic)
 		return is && o.Stale.Len() > 0
 	})

@@ -69,6 +69,9 @@ type Context struct {
 	// Budget limits the work of the query; nil: nothing does.
 	Budget *Budget
 
+	lateness        Lateness // nil: there is none
+	keeps, corrects bool     // as lateness has them
+
 	hasHash   func(uint16) bool // see NewShard; nil: the flow has all partitions
 	node      *Node             // whose operator is applied
 	errors    []Change          // of error rows, in the current step
@@ -110,7 +113,11 @@ func (k Clock) Reached(c *Context) int64 {
 // Late reports whether a row is late that would be in time up to the watermark until. A row counts as late if an operator has
 // found it so and has not used it otherwise, as in a later window.
 func (k Clock) Late(c *Context, o Operator, until int64) bool {
-	late := !k.Processing && until < c.Mark-k.Delay
+	return c.judge(o, !k.Processing && until < c.Mark-k.Delay)
+}
+
+// judge records whether an operator finds the current row late, and returns that.
+func (c *Context) judge(o Operator, late bool) bool {
 	for i := range c.fates {
 		if f := &c.fates[i]; f.of == o {
 			f.used = f.used || !late
@@ -175,6 +182,7 @@ type Flow struct {
 	queue    []queued
 	rejected []error
 
+	revisable   []*Group
 	corrections *Table // see Correct
 	errors      errorRows
 }
@@ -187,6 +195,7 @@ func NewFlow(root *Node, store *Store, c *Context) *Flow {
 	f.link(root)
 	f.corrections = store.NewTable()
 	f.errors = errorRows{store.NewTable(), store.NewTable()}
+	f.prepareRevisions()
 	store.Copies = !c.KeepsValues
 	return f
 }

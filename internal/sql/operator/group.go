@@ -25,6 +25,12 @@ type Group struct {
 	Totals []value.Row
 	// Final is as Top.Final.
 	Final bool
+	// Revisable is set if a windowed group can be emitted again; see lateness.go. With Replaces, its former result is retracted then.
+	Revisable, Replaces bool
+
+	closed      *Table // as Groups
+	latest      int64  // see latestClosed
+	knowsLatest bool
 
 	key     []byte
 	result  value.Row // of the last group
@@ -39,8 +45,10 @@ const (
 	groupResult // or the message of its error row
 )
 
+func (g *Group) gap() int { return g.Determined * len(value.AppendKey(nil, value.Timestamp(0))) }
+
 func (g *Group) tune() {
-	g.Groups.SetGap(g.Determined * len(value.AppendKey(nil, value.Timestamp(0))))
+	g.Groups.SetGap(g.gap())
 	if g.Windowed || g.TTL != nil || g.Final {
 		return
 	}
@@ -111,7 +119,7 @@ func (g *Group) create(key string, values value.Row) value.Row {
 func (g *Group) open(c *Context, change Change) (key string, e value.Row) {
 	if g.key = g.key[:0]; g.Windowed {
 		end := timeAt(change.Row, g.Window)
-		if g.Clock.Late(c, g, end-1) {
+		if g.isLate(c, end) {
 			return "", nil
 		}
 		g.key = value.AppendInt(g.key, end)
@@ -120,6 +128,9 @@ func (g *Group) open(c *Context, change Change) (key string, e value.Row) {
 	if key, e = g.Groups.Edit(g.key); change.Sign < 0 && (e == nil || e[groupRows] == int64(0)) {
 		return "", nil
 	} else if e != nil {
+		return key, e
+	}
+	if key, e = g.reopen(c); e != nil {
 		return key, e
 	}
 	key, values := string(g.key), c.rows.take(len(g.Key))
@@ -245,6 +256,9 @@ func (g *Group) Advance(c *Context, emit Emit) {
 		}); err != nil {
 			value.Fail("the group %s: %v", value.JSON(e[groupKey]), err)
 		}
+		if g.Replaces {
+			return g.replacing(c, e, changes)
+		}
 		return changes
 	}
 	if g.Final {
@@ -257,10 +271,11 @@ func (g *Group) Advance(c *Context, emit Emit) {
 		return
 	}
 	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, due value.Row) {
-		if key, e = "", due; g.Values.Len() > 0 { // nothing else needs the key
+		if key, e = "", due; g.Values.Len() > 0 || c.keeps { // nothing else needs the key
 			key = timeKey(end) + rest
 		}
-		emit(result)
-		g.Values.Clear(key)
+		if emit(result); !g.retain(c, end, key, e) {
+			g.Values.Clear(key)
+		}
 	})
 }

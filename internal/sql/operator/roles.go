@@ -24,11 +24,12 @@ const (
 	waitingRole
 	ttlRole
 	ttlIndexRole
+	closedRole
 	// idsPerOperator is the distance between the ids of two operators' tables. The lowest ids are those of the flow itself.
 	idsPerOperator = 16
 )
 
-var roleNames = [...]string{"main", "rows", "right rows", "values", "distinct", "panes", "index", "waiting", "ttl", "ttl index"}
+var roleNames = [...]string{"main", "rows", "right rows", "values", "distinct", "panes", "index", "waiting", "ttl", "ttl index", "closed"}
 
 // Stored is how checkpoints know a table. Any goroutine may use it.
 type Stored struct {
@@ -172,6 +173,7 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 			r[panesRole] = Stored{table: panes.open, skip: 2 * timeBytes, values: len(panes.Key)}
 		}
 		r[mainRole], r[valuesRole], r[distinctRole] = after(windowBytes(o.Windowed), o.Groups), after(windowBytes(o.Windowed), o.Values), after(0, o.seen)
+		r[closedRole] = after(timeBytes, o.closed)
 	case *Join:
 		values = len(o.Keys[0])
 		r[rowsRole], r[rightRowsRole] = after(0, o.Rows[0]), after(0, o.Rows[1])

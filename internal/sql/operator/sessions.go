@@ -82,6 +82,9 @@ func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) 
 	if s.Clock.Late(c, s, end) {
 		return nil
 	}
+	if c.lateness != nil && !s.Clock.Processing && c.lateness.Splits(at-s.Gap) {
+		c.lateness.WarnOfSplit()
+	}
 	session[sessionEnd] = end
 	s.schedule(partition+timeKey(start), session)
 	return session

@@ -13,7 +13,10 @@ type Windows struct {
 	Size, Step, Offset int64
 	// Cumulative is set for windows that begin together and grow to Size. Otherwise each has that size.
 	Cumulative bool
+	// Timed is set if Time has a watermark.
+	Timed bool
 
+	revised *Group // that aggregates the windows, if it is Revisable
 	last    pane
 	windows []value.Row // of last
 }
@@ -52,7 +55,9 @@ func (w *Windows) windowsOf(p pane) []value.Row {
 // Apply implements Operator.
 func (w *Windows) Apply(c *Context, _ int, changes []Change) (result []Change) {
 	for _, change := range changes {
-		result = expand(c, result, change, w.windowsOf(w.paneOf(change.Row)))
+		if in := w.paneOf(change.Row); w.admits(c, in) {
+			result = expand(c, result, change, w.windowsOf(in))
+		}
 	}
 	return result
 }
@@ -82,9 +87,11 @@ func (p *Panes) tune() {
 // Apply implements Operator.
 func (p *Panes) Apply(c *Context, _ int, changes []Change) (result []Change) {
 	for _, change := range changes {
-		if in := p.paneOf(change.Row); p.Into.Clock.Late(c, p.Into, in.first-1) {
+		switch in := p.paneOf(change.Row); {
+		case !p.admits(c, in):
+		case p.Into.isLate(c, in.first):
 			result = expand(c, result, change, p.windowsOf(in))
-		} else {
+		default:
 			p.Into.change(p.accumulators(in, change.Row), "", change, 0, p.open.Store)
 		}
 	}

@@ -177,6 +177,9 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 	}
 	r, step.Aggregates = p.aggregates(r, calls, r.updating)
 	step.Key = r.indexes(next.layout)
+	if step.Windowed {
+		p.revise(step, r, next)
+	}
 	for _, c := range next.layout {
 		if is := r.times[c]; !step.Windowed || is.end != r.layout[step.Window] || c != is.end && !is.start {
 			break

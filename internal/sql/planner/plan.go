@@ -32,6 +32,8 @@ type Catalog struct {
 	Functions map[string]*syntax.Function
 	// TTL is after how many microseconds without a change the state of a key is dropped, where it would grow for ever; 0: never.
 	TTL int64
+	// Lateness is the declared allowed lateness of windows, in microseconds. Their results then update.
+	Lateness int64
 	// Metered gives plans an operator.Budget, which also covers their constants while they are made.
 	Metered bool
 	// Reorder lets joins run in another order than the written one, and NOT IN look up its values, where that avoids a cross product.
@@ -62,6 +64,8 @@ type Plan struct {
 	Time TimeColumn
 	// Unbounded describes the operators whose state grows for ever.
 	Unbounded []syntax.Name
+	// Lateness is Catalog.Lateness, if the plan has a window that it applies to.
+	Lateness int64
 	// Ticks is set if it depends on processing time.
 	Ticks bool
 	// ReadsClock is set if an expression has the current time.

@@ -2,12 +2,14 @@ package planner
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/aggregate"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // mostWindows limits into how many windows one row goes.
@@ -75,9 +77,9 @@ func (p *planner) window(r *relation, at int, kind string, time *term, partition
 	var step operator.Operator
 	switch kind {
 	case "TUMBLE":
-		step = &operator.Windows{Time: index, Size: lengths[0], Step: lengths[0], Offset: lengths[1]}
+		step = &operator.Windows{Time: index, Size: lengths[0], Step: lengths[0], Offset: lengths[1], Timed: timed && !clock.Processing}
 	case "HOP", "CUMULATE":
-		step = &operator.Windows{Time: index, Size: lengths[1], Step: lengths[0], Offset: lengths[2], Cumulative: kind == "CUMULATE"}
+		step = &operator.Windows{Time: index, Size: lengths[1], Step: lengths[0], Offset: lengths[2], Cumulative: kind == "CUMULATE", Timed: timed && !clock.Processing}
 	default:
 		step = &operator.Sessions{
 			Partition: r.indexes(columns[1:]), Time: index, Gap: lengths[0], Clock: clock,
@@ -170,4 +172,122 @@ func needsWatermark(time *term, r *relation, what string) {
 	}
 	syntax.Fail(time.at, "%s needs a time with a watermark, and %s is none: declare WATERMARK FOR in CREATE TABLE, and pass that column on unchanged. "+
 		"Joins without bounds on time lose it", what, time.text)
+}
+
+// revise decides whether a windowed group of a relation can be emitted again. next is its result.
+func (p *planner) revise(step *operator.Group, r, next *relation) {
+	step.Revisable = !step.Clock.Processing && operator.WindowsBefore(r.node) != nil
+	if step.Revisable && p.catalog.Lateness > 0 {
+		step.Replaces, p.Lateness = true, p.catalog.Lateness
+		next.updating, next.times, next.delay = true, nil, 0
+	}
+}
+
+// windowedNodes returns the nodes that hold rows until their window of event time closes, the last one first.
+func (s *Stage) windowedNodes() (nodes []*operator.Node) {
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		group, _ := n.Operator.(*operator.Group)
+		top, _ := n.Operator.(*operator.Top)
+		if group != nil && group.Windowed && !group.Clock.Processing || top != nil && top.Windowed && !top.Clock.Processing {
+			nodes = append(nodes, n)
+		}
+	})
+	return nodes
+}
+
+// Filters reports whether the steps after the stage's last operator with state can drop or multiply rows.
+func (s *Stage) Filters() bool {
+	for n := s.Root; stateless(n.Operator) && len(n.Inputs) > 0; n = n.Inputs[0] {
+		switch n.Operator.(type) {
+		case *operator.Filter, *operator.Expand, operator.Pass:
+			return true
+		}
+	}
+	return false
+}
+
+// OrdersByTime reports whether the stage has an operator besides windows that leaves out rows before the watermark.
+func (s *Stage) OrdersByTime() (orders bool) {
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		switch o := n.Operator.(type) {
+		case *operator.Sorter, *operator.Sessions:
+			orders = true
+		case *operator.Join:
+			orders = orders || o.Bounds != nil
+		case *operator.Lookup:
+			orders = orders || o.Versioned
+		}
+	})
+	return orders
+}
+
+// Window describes the results of the stage's windows; nil: it has none of event time.
+func (s *Stage) Window() *rowkind.Window {
+	nodes := s.windowedNodes()
+	if nodes == nil {
+		return nil
+	}
+	w := &rowkind.Window{Ordered: s.OrdersByTime()}
+	last := s.Root
+	for stateless(last.Operator) && len(last.Inputs) == 1 {
+		last = last.Inputs[0]
+	}
+	group, _ := nodes[0].Operator.(*operator.Group)
+	replaces := func(n *operator.Node) bool { g, is := n.Operator.(*operator.Group); return is && g.Replaces }
+	switch {
+	case slices.ContainsFunc(nodes, replaces):
+		w.Most = rowkind.Always
+	case len(nodes) > 1 || last != nodes[0]:
+		w.Obstacle = "a step with state or a UNION follows its windows"
+	case group == nil || !group.Revisable:
+		w.Obstacle = "it is no aggregate of TUMBLE, HOP or CUMULATE"
+	case s.Call != nil:
+		w.Most, w.Obstacle = rowkind.AfterEnd, "a function follows its windows"
+	case s.Filters():
+		w.Most, w.Obstacle = rowkind.AfterEnd, "a condition follows its windows"
+	case slices.ContainsFunc(notesOf(last).layout[len(group.Key):], keepsRows):
+		w.Most, w.Obstacle = rowkind.AfterEnd, "it keeps the values of all rows"
+	default:
+		w.Most = rowkind.WhenLate
+		w.Bounds, w.Fixed = s.plan.fixedColumns(last, group)
+	}
+	return w
+}
+
+func keepsRows(aggregate *column) bool {
+	return slices.Contains([]string{"ARRAY_AGG", "STRING_AGG", "LISTAGG", "LIST", "GROUP_CONCAT", "JSON_ARRAYAGG"}, aggregate.definition.op)
+}
+
+// fixedColumns returns rowkind.Window.Bounds and Fixed for the node of a Revisable group.
+func (p *Plan) fixedColumns(n *operator.Node, group *operator.Group) (bounds, fixed []string) {
+	key, windows := notesOf(n).layout[:len(group.Key)], operator.WindowsBefore(n.Inputs[0])
+	identifying := withWindows([]*column{notesOf(n.Inputs[0]).layout[group.Window]}, n)
+	var isFixed func(c *column) bool
+	isFixed = func(c *column) bool {
+		varies := func(t *term) bool { return t.aggregate != nil || t.volatile || t.column != nil && !isFixed(t.column) }
+		return slices.Contains(key, c) || c.definition != nil && !c.definition.has(varies)
+	}
+	for i, c := range p.result {
+		if !isFixed(c) {
+			continue
+		}
+		fixed = append(fixed, p.Columns[i].Name)
+		if identifiesWindow(&term{column: c}, identifying, windows.Step) {
+			bounds = append(bounds, p.Columns[i].Name)
+		}
+	}
+	return bounds, fixed
+}
+
+// identifiesWindow reports whether a term is one of some bounds, or casts of one that keep windows apart which are step microseconds apart.
+func identifiesWindow(t *term, bounds []*column, step int64) bool {
+	if c := t.column; c != nil {
+		return slices.Contains(bounds, c) || c.definition != nil && identifiesWindow(c.definition, bounds, step)
+	}
+	if !strings.HasPrefix(t.text, "CAST(") || len(t.args) != 1 {
+		return false
+	}
+	kind := t.shape.Type.Kind
+	keepsApart := kind == value.Text || kind == value.TimestampKind && step >= value.Second || kind == value.DateKind && step >= value.Day
+	return keepsApart && identifiesWindow(t.args[0], bounds, step)
 }

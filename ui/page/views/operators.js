@@ -51,6 +51,8 @@ export function operators() {
     { title: 'Out/s', number: true, value: (o) => rate(o.out_rate) },
     { title: 'Time', number: true, hint: 'its share of the time of these operators', bar: (o) => o.share, value: (o) => percent(o.share) },
     { title: 'State', number: true, hint: 'entries', value: (o) => o.state_entries ? count(o.state_entries) : '–' },
+    { title: 'Corrections', number: true, hint: 'results of closed windows that late rows have replaced',
+      value: (o) => o.corrections ? count(o.corrections) : '–' },
     { title: 'Always null', name: true, value: (o) => shown(o.null?.join(', ') || '–', 60) },
     { title: 'Last rows', value: (o) => o.sample?.rows?.length ? 'Show' : '', act: choose },
   ] });

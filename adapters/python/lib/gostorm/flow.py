@@ -114,21 +114,22 @@ class Flow:
         return self
 
     def tumbling_window(self, length: Duration, *, zone: str | tzinfo | None = None, offset: Duration | None = None,
-                        early: bool | Duration = False) -> Flow:
+                        early: bool | Duration = False, lateness: Duration | None = None) -> Flow:
         """Has the next step aggregate the tuples of each so many seconds. zone: the time zone in which days begin, and of the
         times in the results. offset: how many seconds later windows start. early: also emit results of open windows, with True
-        on every update, with a number every so many seconds. The results then have the field `final`."""
-        return self._window(length=length, zone=zone, offset=offset, early=early)
+        on every update, with a number every so many seconds. The results then have the field `final`. lateness: for how many
+        seconds a closed window takes late rows, and emits its result again."""
+        return self._window(length=length, zone=zone, offset=offset, early=early, lateness=lateness)
 
     def sliding_window(self, length: Duration, slide: Duration, *, zone: str | tzinfo | None = None,
-                       offset: Duration | None = None, early: bool | Duration = False) -> Flow:
+                       offset: Duration | None = None, early: bool | Duration = False, lateness: Duration | None = None) -> Flow:
         """Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. See tumbling_window."""
-        return self._window(length=length, slide=slide, zone=zone, offset=offset, early=early)
+        return self._window(length=length, slide=slide, zone=zone, offset=offset, early=early, lateness=lateness)
 
     def calendar_window(self, unit: str, *, zone: str | tzinfo | None = None, offset: Duration | None = None,
-                        early: bool | Duration = False) -> Flow:
+                        early: bool | Duration = False, lateness: Duration | None = None) -> Flow:
         """Has the next step aggregate the tuples of each "week", "month", "quarter" or "year". See tumbling_window."""
-        return self._window(calendar=unit, zone=zone, offset=offset, early=early)
+        return self._window(calendar=unit, zone=zone, offset=offset, early=early, lateness=lateness)
 
     def session_window(self, gap: Duration, *, zone: str | tzinfo | None = None, early: bool | Duration = False) -> Flow:
         """Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. See

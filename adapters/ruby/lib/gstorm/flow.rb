@@ -99,19 +99,20 @@ module Gstorm
 
     # Has the next step aggregate the tuples of each so many seconds. zone: the time zone in which days begin, and of the times in the
     # results. offset: how many seconds later windows start. early: also emit results of open windows, with true on every update, with a
-    # number every so many seconds. The results then have the field final.
-    def tumbling_window(length, zone: nil, offset: nil, early: nil)
-      after(:window, [], { length: length, zone: zone, offset: offset, early: early })
+    # number every so many seconds. The results then have the field final. lateness: for how many seconds a closed window
+    # takes late rows, and emits its result again.
+    def tumbling_window(length, zone: nil, offset: nil, early: nil, lateness: nil)
+      after(:window, [], { length: length, zone: zone, offset: offset, early: early, lateness: lateness })
     end
 
     # Has the next step aggregate the tuples of the last `length` seconds, every `slide` seconds. See tumbling_window.
-    def sliding_window(length, slide, zone: nil, offset: nil, early: nil)
-      after(:window, [], { length: length, slide: slide, zone: zone, offset: offset, early: early })
+    def sliding_window(length, slide, zone: nil, offset: nil, early: nil, lateness: nil)
+      after(:window, [], { length: length, slide: slide, zone: zone, offset: offset, early: early, lateness: lateness })
     end
 
     # Has the next step aggregate the tuples of each :week, :month, :quarter or :year. See tumbling_window.
-    def calendar_window(unit, zone: nil, offset: nil, early: nil)
-      after(:window, [], { calendar: unit, zone: zone, offset: offset, early: early })
+    def calendar_window(unit, zone: nil, offset: nil, early: nil, lateness: nil)
+      after(:window, [], { calendar: unit, zone: zone, offset: offset, early: early, lateness: lateness })
     end
 
     # Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. See

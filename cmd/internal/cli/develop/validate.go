@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
+	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/state"
@@ -37,7 +38,7 @@ the run would misread is an error. Nothing changes, and the topology may run mea
    gstorm validate word_count.rb --json | jq '.problems[] | .at.line'`,
 		Flags: slices.Concat(source.Flags(), []cli.Flag{
 			&cli.PathFlag{Name: "state", Usage: "check the topology against the checkpoint in `DIR` or at an s3:// URL, and print the plan"},
-			&cli.BoolFlag{Name: "json", Usage: "print one JSON object: file, ok, topology, components, tasks, promise, problems, unchecked_sinks, states", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "json", Usage: "print one JSON object: file, ok, topology, components, tasks, promise, tables, problems, unchecked_sinks, states", DisableDefaultText: true},
 		}, source.StateFlags()),
 		Action: g.validate,
 	})
@@ -51,6 +52,7 @@ type verdict struct {
 	Components int             `json:"components"`
 	Tasks      int             `json:"tasks"`
 	Promise    string          `json:"promise,omitempty"`
+	Tables     []string        `json:"tables,omitempty"`
 	Problems   gstorm.Problems `json:"problems"`
 	Unchecked  []string        `json:"unchecked_sinks,omitempty"`
 	States     []evolve.Row    `json:"states,omitzero"`
@@ -101,6 +103,7 @@ func (g *group) judge(c *cli.Context, s launch.Selection) (*verdict, error) {
 	v.Topology, v.Components, v.choice = l.Topology.Name, len(l.Topology.Components), l.Choice()
 	if v.OK {
 		v.Promise, v.Unchecked = l.Topology.Promise(), uncheckedSinks(l.Topology)
+		v.Tables = tables.Describe(l.Topology, g.loader.Builtins.Outline)
 	}
 	for i := range l.Topology.Components {
 		c := &l.Topology.Components[i]
@@ -161,6 +164,7 @@ func (v *verdict) String() string {
 	if v.choice != "" {
 		lines = append(lines, v.choice)
 	}
+	lines = append(lines, v.Tables...)
 	if v.Promise != "" {
 		lines = append(lines, v.Promise)
 	}

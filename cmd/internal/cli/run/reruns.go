@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/host"
-	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
@@ -23,20 +22,6 @@ func (r *runner) warnOfOldLetters(topology string) error {
 			"gstorm dead-letters %[1]s drop --all --run removes them", topology, stats.Quantity(count, "dead letter")))
 	}
 	return letters.Close()
-}
-
-// tellOfClosedWindows is for a run with checkpoints, which the user may repeat with more input.
-func (e *Execution) tellOfClosedWindows(end *stats.Snapshot) {
-	if end.State != stats.Finished || !slices.ContainsFunc(e.plan.Components, func(c plan.Component) bool { return c.HasEventTime() }) {
-		return
-	}
-	for _, operators := range end.Operators() {
-		if slices.ContainsFunc(operators, func(o stats.Operator) bool { return o.Kind == stats.WindowOperator && o.Out > 0 }) {
-			e.options.say("the end of the input has closed all windows: if a later run gets more rows for the last of them, it emits a second, partial result. " +
-				"For files that grow, use the option follow, and stop with Ctrl-C or --for")
-			return
-		}
-	}
 }
 
 // tellOfOpenWindows says what a run that has caught up leaves to later ones.

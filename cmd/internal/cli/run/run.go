@@ -255,10 +255,7 @@ func (r *runner) execute(ctx context.Context, l *launch.Loaded, w *watcher, star
 	r.alerts.end(e, failure)
 	e.tellLetters(r.remote)
 	end := e.Snapshot()
-	if r.options.State != "" {
-		e.tellOfClosedWindows(&end)
-		e.tellOfOpenWindows(&end)
-	}
+	e.tellOfOpenWindows(&end)
 	if end.State != stats.Failed {
 		end.NoOutput = monitor.Conclude(e.plan, time.Now(), end)
 	}

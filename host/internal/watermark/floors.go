@@ -1,0 +1,127 @@
+package watermark
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/internal/model/late"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+	"github.com/gstorm/gstorm/state"
+)
+
+// Each task stores the floor of its windows. Keys can move between runs, so all tasks resume from the highest one.
+
+// floorFormat is the format of the floors that are written, and the newest one that is read.
+const floorFormat = 1
+
+type storedFloor struct {
+	Format int `json:"format"`
+	late.Floor
+}
+
+// taskFloor is the policy of a task, and what the last checkpoint has of it.
+type taskFloor struct {
+	*late.Policy
+	stored late.Floor
+	stale  []string // keys that the next checkpoint deletes
+
+	// These are for state without a floor.
+	watermark, latestRow, endedAt int64
+}
+
+// AddPolicy returns the policy for the windows of a task that AddBolt has just registered.
+func (k *Keeper) AddPolicy(t *report.Reporter, checkpoints bool) *late.Policy {
+	config, revision := t.Component.Config.WithDefaults(), t.Component.Revision()
+	p := &late.Policy{Floor: late.NewFloor(), Revises: revision == rowkind.Always || checkpoints && revision != rowkind.Never}
+	p.Warn = func(message string) { t.WarnOnce(t.Component.ID+message, 0, message) }
+	p.Limit, _, _ = config.Int(gstorm.TimeLatenessWindows) // Validate has checked both
+	if p.Revises && revision != rowkind.AfterEnd {
+		p.Allowed, _, _ = config.Seconds(gstorm.TimeLateness)
+	}
+	k.bolts[len(k.bolts)-1].floor = &taskFloor{Policy: p, watermark: late.Never, latestRow: late.Never}
+	return p
+}
+
+// restoreFloor takes a stored floor, and reports whether the value is one.
+func (k *Keeper) restoreFloor(change *state.Change) (bool, error) {
+	var index int
+	if _, err := fmt.Sscanf(change.Key, plan.FloorKey, &index); err != nil {
+		return false, nil
+	}
+	var stored storedFloor
+	if err := json.Unmarshal(change.Value, &stored); err != nil || stored.Format != floorFormat {
+		return true, fmt.Errorf("the stored floor of the windows of %q is damaged, or needs a newer gstorm: %.100s", change.Component, change.Value)
+	}
+	for _, b := range k.bolts {
+		f := b.floor
+		if f == nil || b.task.Component.ID != change.Component {
+			continue
+		}
+		merged := f.Floor
+		if index == b.task.Index {
+			merged, f.stored = stored.Floor, stored.Floor
+		}
+		if merged.Emitted = stored.Emitted; f.Restored {
+			merged.Emitted = min(stored.Emitted, f.Emitted)
+		}
+		merged.At, merged.Flushed = max(f.At, stored.At), max(f.Flushed, stored.Flushed)
+		f.Floor, f.Restored = merged, true
+		isOwner := index%len(b.task.Component.TaskIDs) == b.task.Index
+		if isOwner && (index != b.task.Index || !f.Revises) {
+			f.stale = append(f.stale, fmt.Sprintf(plan.FloorKey, index))
+		}
+	}
+	return true, nil
+}
+
+// noteForFloor takes any other value of state.Time.
+func (k *Keeper) noteForFloor(b *boltClock, change *state.Change, at int64) {
+	f := b.floor
+	switch {
+	case f == nil:
+	case change.Component != b.task.Component.ID:
+		if at > f.latestRow && slices.Contains(k.plan.SpoutsBefore(b.task.Component.Visible().ID), k.plan.Component(change.Component).TaskIDs[0]) {
+			f.latestRow = at
+		}
+	case change.Key == "[]":
+		f.watermark = at
+	case change.Key == plan.EndOfInputKey:
+		f.endedAt = change.Written
+	default: // a plan.BehindKey
+		f.Unemitted = true
+	}
+}
+
+// migrate gives state without a floor its watermark as one. f may be nil.
+func (f *taskFloor) migrate(ended bool) {
+	if f == nil || f.Restored {
+		return
+	}
+	if f.At = f.watermark; !ended {
+		return
+	}
+	if f.Flushed = f.latestRow; f.latestRow == late.Never && f.Revises { // a spout without offsets stores no times
+		f.Flushed = f.endedAt
+	}
+}
+
+// floorChanges calls add if the last checkpoint has another floor of the task.
+func (b *boltClock) floorChanges(now int64, add func(state.Change)) {
+	f := b.floor
+	if f == nil {
+		return
+	}
+	change := state.Change{Component: b.task.Component.ID, State: state.Time, Written: now}
+	for _, change.Key = range f.stale {
+		add(change)
+	}
+	if f.stale = nil; f.Revises && f.Floor != f.stored {
+		f.stored, change.Key = f.Floor, fmt.Sprintf(plan.FloorKey, b.task.Index)
+		change.Value, _ = json.Marshal(storedFloor{floorFormat, f.Floor}) // they are numbers
+		add(change)
+	}
+}

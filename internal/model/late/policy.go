@@ -1,0 +1,158 @@
+package late
+
+import (
+	"fmt"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/gstorm/gstorm"
+)
+
+// A watermark is a guess: the end of a file, an idle source and a fast clock all advance it. So it only says when a result is first
+// emitted. A closed window keeps its accumulators until the floor passes its end, and a row that comes meanwhile corrects the result.
+//
+// The invariants:
+//
+//   - Each window that ends after the floor, and starts after Floor.Flushed, has all its rows. Rows of other windows are late, so a part
+//     never replaces a whole.
+//   - The floor never falls, and is in the same checkpoint as the windows that it deletes.
+//   - It follows the time that most rows have reached, and never passes the watermark.
+
+// Never is before all times. Like the others in this file, it is in milliseconds since 1970, and fits in microseconds.
+const Never = -1 << 52
+
+// sampleRows is the number of rows of which half must have reached a time before the floor follows.
+const sampleRows = 256
+
+// Floor is the stored part of a Policy.
+type Floor struct {
+	// At is up to which end windows may have been deleted.
+	At int64 `json:"at"`
+	// Flushed is the latest event time whose open windows a run has deleted at the end of its input.
+	Flushed int64 `json:"flushed"`
+	// Emitted is up to which end the open windows are unchanged since the end of the input has emitted them, for bolts that do not mark them.
+	Emitted int64 `json:"emitted"`
+
+	// Reached is the time that most rows have reached. Candidate is that of the current sample's first row, which Ahead of its Rows have.
+	Reached   int64 `json:"reached"`
+	Candidate int64 `json:"candidate"`
+	Rows      int   `json:"rows"`
+	Ahead     int   `json:"ahead"`
+}
+
+// NewFloor returns the floor of empty state.
+func NewFloor() Floor { return Floor{At: Never, Flushed: Never, Emitted: Never, Reached: Never} }
+
+// Policy decides which closed windows one task keeps. The host makes and stores it, and the task's goroutine uses it.
+type Policy struct {
+	Floor
+	// Revises says that the consumers take a second result for a window in place of the first. Otherwise no closed window is kept.
+	Revises bool
+	// Allowed is the allowed lateness; 0: only windows that the end of the input closes are kept.
+	Allowed time.Duration
+	// Limit is how many closed windows, one for each key, the task keeps.
+	Limit int
+	// Restored says that the checkpoint has a floor, and so may have closed windows. Unemitted says that it may lack the results of some.
+	Restored, Unemitted bool
+	// Paused keeps the floor from following the time, so that a rebuild takes rows of any age. Any goroutine may set it.
+	Paused atomic.Bool
+	// Warn logs a warning.
+	Warn func(message string)
+
+	latest                       int64
+	hasLatest                    bool
+	corrections                  uint64
+	warnedOfLimit, warnedOfSplit bool
+}
+
+// Bolt is a bolt with windows that follow a Policy.
+type Bolt interface {
+	// SetLateness is called before Open. The policy is restored by the time of Open.
+	SetLateness(p *Policy)
+}
+
+// Keeps returns Revises; false for nil.
+func (p *Policy) Keeps() bool { return p != nil && p.Revises }
+
+// Corrects reports whether only the floor decides which rows are late; false for nil.
+func (p *Policy) Corrects() bool { return p.Keeps() && p.Allowed > 0 }
+
+// Note records a row by its event time and its watermark, which is math.MinInt64 if it has none.
+func (p *Policy) Note(at, watermark int64) {
+	if watermark == math.MinInt64 {
+		return
+	}
+	at = min(at, watermark) // a time that is ahead of the clock moves no watermark
+	if !p.hasLatest || at > p.latest {
+		p.latest, p.hasLatest = at, true
+	}
+	if p.Rows == 0 {
+		p.Candidate = at
+	}
+	if p.Rows++; at >= p.Candidate {
+		p.Ahead++
+	}
+	if p.Rows >= sampleRows {
+		if 2*p.Ahead >= p.Rows {
+			p.Reached = max(p.Reached, p.Candidate)
+		}
+		p.Rows, p.Ahead = 0, 0
+	}
+}
+
+// DataWatermark returns the latest watermark of this run's rows; ok is false if none had one.
+func (p *Policy) DataWatermark() (_ int64, ok bool) { return p.latest, p.hasLatest }
+
+// Follow raises the floor after the results up to a watermark were emitted. math.MaxInt64 is the end of the input.
+func (p *Policy) Follow(watermark int64) {
+	switch {
+	case !p.Corrects() && watermark != math.MaxInt64:
+		p.At = max(p.At, watermark)
+	case !p.Paused.Load():
+		p.At = max(p.At, max(Never, min(p.Reached, watermark))-p.Allowed.Milliseconds())
+	}
+}
+
+// Evict raises the floor to the end of a window, because the task has more than Limit.
+func (p *Policy) Evict(end int64) {
+	if end <= p.At {
+		return
+	}
+	if p.At = end; !p.warnedOfLimit {
+		p.warnedOfLimit = true
+		p.Warn(fmt.Sprintf("the task has more than %d closed windows, so it deletes the oldest before their allowed lateness is over, now up to %s, and their rows become dead letters: "+
+			"raise %s to keep more", p.Limit, time.UnixMilli(end).UTC().Format(time.RFC3339), gstorm.TimeLatenessWindows))
+	}
+}
+
+// Splits reports whether a window with some start may have had rows that an earlier run has deleted; false for nil.
+func (p *Policy) Splits(start int64) bool { return p != nil && start <= p.Flushed }
+
+// WarnOfSplit is called when such a window takes a row.
+func (p *Policy) WarnOfSplit() {
+	if !p.warnedOfSplit {
+		p.warnedOfSplit = true
+		p.Warn("this run has rows for a window that the end of an earlier run's input has closed, so the window gets a second, partial result: " +
+			"run the job with --catch-up, which leaves windows open")
+	}
+}
+
+// Corrected counts a result that replaces an earlier one.
+func (p *Policy) Corrected() { p.corrections++ }
+
+// Corrections returns their number; 0 for nil.
+func (p *Policy) Corrections() uint64 {
+	if p == nil {
+		return 0
+	}
+	return p.corrections
+}
+
+// Explain has the errors about late tuples name the remedy that fits the policy, which may be nil.
+func (p *Policy) Explain(l *Tuples) {
+	if p.Corrects() {
+		l.After = "the allowed lateness of its window had ended"
+		l.Advice = fmt.Sprintf("--rebuild with --write adds such rows, and a longer %s or option lateness takes further ones", gstorm.TimeLateness)
+	}
+}

@@ -1,0 +1,147 @@
+package tables
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/late"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+)
+
+// revision is when a bolt with windows may emit a result again, as far as its consumers were visited.
+type revision struct {
+	*graph
+	bolt     *gstorm.Component
+	rows     rowkind.Outline
+	level    rowkind.Revision
+	obstacle string                         // why late rows correct nothing
+	steps    map[*gstorm.Component][]string // after the bolt, with the fields of their input that identify a result
+	problems gstorm.Problems
+}
+
+func (g *graph) revisionOf(c *gstorm.Component) *revision {
+	rows := g.outlines[c.ID]
+	r := &revision{graph: g, bolt: c, rows: rows, level: rows.Window.Most, obstacle: rows.Window.Obstacle, steps: map[*gstorm.Component][]string{}}
+	if r.level == rowkind.Always && c.Implementation.Name == "sql" { // its result updates, which queries and sinks have checked
+		return r
+	}
+	r.visit(c, rows.Window.Fixed)
+	if !g.hasEventTime(c, map[string]bool{}) {
+		r.limit(rowkind.AfterEnd, "it goes by processing time")
+	}
+	if slices.ContainsFunc(g.consumers[c.ID], func(s subscription) bool { return s.StreamID() == late.Stream }) {
+		r.limit(rowkind.AfterEnd, "the job reads them")
+	}
+	if allowed, _, _ := g.configOf(c).Seconds(gstorm.TimeLateness); allowed == 0 {
+		r.limit(rowkind.AfterEnd, "its allowed lateness is 0")
+	}
+	return r
+}
+
+func (g *graph) configOf(c *gstorm.Component) gstorm.Config {
+	return g.Config.Merge(c.Config).WithDefaults()
+}
+
+func (g *graph) hasEventTime(c *gstorm.Component, seen map[string]bool) bool {
+	if c == nil || seen[c.ID] {
+		return false
+	}
+	seen[c.ID] = true
+	planned := plan.Component{Component: *c, Config: g.Config.Merge(c.Config)}
+	return planned.HasEventTime() || slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool { return g.hasEventTime(g.Component(in.From), seen) })
+}
+
+func (r *revision) corrects() bool { return r.level == rowkind.WhenLate || r.level == rowkind.Always }
+
+// limit lowers the level to Never or AfterEnd, unless the user has declared it.
+func (r *revision) limit(to rowkind.Revision, format string, args ...any) {
+	if r.level == rowkind.WhenLate || r.level == rowkind.AfterEnd && to == rowkind.Never {
+		r.level, r.obstacle = to, fmt.Sprintf(format, args...)
+	}
+}
+
+// object reports a consumer that can't take the results of a declared lateness.
+func (r *revision) object(severity gstorm.Severity, c *gstorm.Component, message, hint string) {
+	if r.level == rowkind.Always {
+		message = fmt.Sprintf("bolt %q %s, because the window %q has the option lateness", c.ID, message, r.bolt.ID)
+		r.problems = append(r.problems, gstorm.Problem{Severity: severity, At: c.At, Message: message, Hint: hint})
+	}
+}
+
+// visit looks at the consumers of a component, whose results have some of rowkind.Window.Fixed.
+func (r *revision) visit(from *gstorm.Component, fixed []string) {
+	subscriptions := r.resultsOf(from)
+	if len(subscriptions) == 0 {
+		r.limit(rowkind.Never, "the results of %s go to no sink with a key", from.ID)
+	}
+	for _, s := range subscriptions {
+		key, isKeyed := SinkKey(s.to)
+		switch _, seen := r.steps[s.to]; {
+		case isKeyed:
+			r.visitSink(s.to, key, fixed)
+		case !isStep(s.to):
+			r.limit(rowkind.Never, "%s does not replace rows by a key", s.to.ID)
+			if aggregates(s.to) {
+				r.object(gstorm.Error, s.to, "would count a corrected window twice", "compute both in one query of SQL, or remove the option")
+			}
+		case !seen:
+			r.steps[s.to] = append([]string{}, fixed...)
+			r.visitStep(s.to, fixed)
+		}
+	}
+}
+
+func aggregates(c *gstorm.Component) bool {
+	isOperator := slices.Contains([]string{"window", "count", "match", "sql"}, c.Implementation.Name)
+	return isOperator || len(c.Fused) > 0 && c.KeepsState()
+}
+
+func (r *revision) visitStep(c *gstorm.Component, fixed []string) {
+	filters := r.outlines[c.ID].Filters && !isFinals(c)
+	if filters || slices.ContainsFunc(c.Fused, func(s gstorm.Step) bool { return s.Op == "filter" || s.Op == "flat_map" }) {
+		r.limit(rowkind.AfterEnd, "%s filters its results", c.ID)
+		r.object(gstorm.Warning, c, "can drop a corrected result, whose earlier one then stays", "that is harmless if more rows can only make a result pass; otherwise use HAVING in SQL")
+	}
+	r.visit(c, kept(c, fixed))
+}
+
+func (r *revision) visitSink(c *gstorm.Component, key, fixed []string) {
+	if slices.Equal(key, []string{rowkind.MessageKey}) {
+		key = r.rows.Key
+	}
+	changes := func(name string) bool { return !slices.Contains(fixed, name) }
+	if !slices.ContainsFunc(key, gstorm.Fields(r.rows.Window.Bounds).Contains) || slices.ContainsFunc(key, changes) {
+		r.limit(rowkind.AfterEnd, "the key of %s is not known to identify a window", c.ID)
+	}
+}
+
+// apply sets the configuration of the bolt and its steps.
+func (r *revision) apply() {
+	if r.level != rowkind.Never {
+		set(r.bolt, gstorm.TimeRevises, string(r.level))
+	}
+	if !r.corrects() {
+		return
+	}
+	if r.bolt.Implementation.Name == "sql" { // it emits corrections at ticks, too
+		set(r.bolt, gstorm.TopologyTickFreq, cmp.Or(r.bolt.Config[gstorm.TopologyTickFreq], 1))
+	}
+	for step, key := range r.steps {
+		if planned := (plan.Component{Component: *step}); !planned.IsSQLFunction() {
+			set(step, gstorm.OrderKey, r.inAllInputs(step, key))
+		}
+	}
+}
+
+// inAllInputs returns those of some fields that each input of a bolt has.
+func (r *revision) inAllInputs(c *gstorm.Component, fields []string) []string {
+	for _, in := range c.Inputs {
+		if from := r.Component(in.From); from != nil {
+			fields = slices.DeleteFunc(fields, func(name string) bool { return !from.Outputs[in.StreamID()].Fields.Contains(name) })
+		}
+	}
+	return fields
+}

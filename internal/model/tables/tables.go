@@ -1,0 +1,140 @@
+// Package tables finds out which streams of a topology are tables, and which windows may revise their results because all their
+// consumers take a table. It is pure.
+//
+// The findings are settings of the components, because the description on a cluster lacks the steps of flows.
+package tables
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+	"github.com/gstorm/gstorm/internal/value/trait"
+)
+
+// graph is a topology with the outlines of its bolts.
+type graph struct {
+	*gstorm.Topology
+	outlines  map[string]rowkind.Outline
+	consumers map[string][]subscription
+}
+
+type subscription struct {
+	gstorm.Input
+	to *gstorm.Component
+}
+
+func newGraph(t *gstorm.Topology, builtins gstorm.Builtins) *graph {
+	g := &graph{Topology: t, outlines: map[string]rowkind.Outline{}, consumers: map[string][]subscription{}}
+	for i := range t.Components {
+		c := &t.Components[i]
+		for _, in := range c.Inputs {
+			g.consumers[in.From] = append(g.consumers[in.From], subscription{in, c})
+		}
+		if c.Kind != gstorm.BoltKind || c.Implementation.Type != gstorm.BuiltinImplementation || has(c, trait.Sink) {
+			continue
+		}
+		fields := make([]gstorm.Fields, len(c.Inputs))
+		for k, in := range c.Inputs {
+			if from := t.Component(in.From); from != nil {
+				fields[k] = from.Outputs[in.StreamID()].Fields
+			}
+		}
+		if outline, err := builtins(c.Kind, &c.Implementation, fields); err == nil { // validation reports the error
+			g.outlines[c.ID] = outline.Rows
+		}
+	}
+	return g
+}
+
+func has(c *gstorm.Component, t trait.Trait) bool {
+	return c.Implementation.Type == gstorm.BuiltinImplementation && trait.OfBolt(c.Implementation.Name).Has(t)
+}
+
+func set(c *gstorm.Component, key string, value any) {
+	c.Config = c.Config.Merge(gstorm.Config{key: value})
+}
+
+// Settle sets gstorm.StreamKind, gstorm.StreamKey and gstorm.TimeRevises, and gstorm.OrderKey for the steps after a window that late rows
+// correct. It is called after gstorm.Topology.SettleBuiltins, and returns the mistakes. It replaces the maps of components, but changes none.
+func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
+	g := newGraph(t, builtins)
+	for i := range t.Components { // a description can be the input
+		if c := &t.Components[i]; c.Config[gstorm.StreamKind] != nil || c.Config[gstorm.TimeRevises] != nil {
+			c.Config = maps.Clone(c.Config)
+			for _, key := range []string{gstorm.StreamKind, gstorm.StreamKey, gstorm.TimeRevises} {
+				delete(c.Config, key)
+			}
+		}
+	}
+	for i := range t.Components {
+		c := &t.Components[i]
+		rows := g.outlines[c.ID]
+		if len(c.Fused) > 0 && c.Fused[0].Op == "persistent_aggregate" {
+			rows = rowkind.Outline{Table: true, Key: append([]string{}, c.Fused[0].By...)}
+		}
+		if rows.Window != nil {
+			r := g.revisionOf(c)
+			r.apply()
+			rows.Table, problems = rows.Table || r.corrects(), append(problems, r.problems...)
+		}
+		if rows.Table {
+			g.markTable(c, rows.Key)
+		}
+	}
+	return problems
+}
+
+// markTable declares the default stream of a component a table, and those of the steps that pass its rows on.
+func (g *graph) markTable(c *gstorm.Component, key []string) {
+	if c.Config[gstorm.StreamKind] != nil {
+		return
+	}
+	set(c, gstorm.StreamKind, "table")
+	if key != nil && len(kept(c, key)) == len(key) {
+		set(c, gstorm.StreamKey, key)
+	} else {
+		key = nil
+	}
+	for _, s := range g.resultsOf(c) {
+		dropsEarly := isFinals(s.to) && c.Config[gstorm.TimeRevises] == nil
+		if isStep(s.to) && len(s.to.Inputs) == 1 && !dropsEarly {
+			g.markTable(s.to, key)
+		}
+	}
+}
+
+// resultsOf returns the subscriptions to a component's default stream.
+func (g *graph) resultsOf(c *gstorm.Component) []subscription {
+	return slices.DeleteFunc(slices.Clone(g.consumers[c.ID]), func(s subscription) bool { return s.StreamID() != gstorm.DefaultStream })
+}
+
+// isStep reports whether a bolt computes its results from each row alone.
+func isStep(c *gstorm.Component) bool {
+	planned := plan.Component{Component: *c, Config: c.Config}
+	return (len(c.Fused) > 0 || planned.IsSQLFunction() || has(c, trait.Pure)) && !c.KeepsState() && !planned.ToldTime()
+}
+
+// isFinals reports whether a bolt only drops early results.
+func isFinals(c *gstorm.Component) bool {
+	return c.Implementation.Name == "filter" && c.Implementation.Options["when"] == "final"
+}
+
+// kept returns those of some fields of a component's input that its results have too. A field that keeps its name counts as the same.
+func kept(c *gstorm.Component, fields []string) []string {
+	return slices.DeleteFunc(append([]string{}, fields...), func(name string) bool { return !c.Outputs[gstorm.DefaultStream].Fields.Contains(name) })
+}
+
+// SinkKey returns the fields by which a sink or view replaces rows; ok is false if it only appends.
+func SinkKey(c *gstorm.Component) (key []string, ok bool) {
+	options := c.Implementation.Options
+	switch {
+	case has(c, trait.Upserts):
+		return plan.Names(options["upsert"]), options["upsert"] != nil
+	case c.Implementation.Type != gstorm.BuiltinImplementation:
+		return nil, false
+	}
+	return plan.Names(options["key"]), c.Implementation.Name == "materialize" || options["tombstone"] != nil
+}

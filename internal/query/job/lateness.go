@@ -1,0 +1,86 @@
+package job
+
+import (
+	"math"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/late"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+)
+
+// latenessOption is the setting of SET for planner.Catalog.Lateness, as Flink calls it.
+const latenessOption = "table.exec.emit.allow-lateness"
+
+// lateness implements operator.Lateness.
+type lateness struct{ *late.Policy }
+
+func (l lateness) Floor() int64            { return l.At * value.Millisecond }
+func (l lateness) Limit() int              { return l.Policy.Limit }
+func (l lateness) Evict(end int64)         { l.Policy.Evict(-millis(-end)) }
+func (l lateness) Splits(start int64) bool { return l.Policy.Splits(millis(start)) }
+
+// millis rounds down.
+func millis(micros int64) int64 { return value.Floor(micros, value.Millisecond) / value.Millisecond }
+
+// SetLateness implements late.Bolt.
+func (k *keeper) SetLateness(p *late.Policy) {
+	k.policy = p
+	if !k.stage.OrdersByTime() { // such an operator finds a row late first
+		p.Explain(&k.late)
+	}
+}
+
+// useLateness gives the flow the policy. It is called again if the restored state brings another flow.
+func (k *keeper) useLateness() {
+	if p := k.policy; p != nil && (p.Keeps() || p.Restored || p.Flushed != late.Never) {
+		k.flow.SetLateness(lateness{p})
+	}
+}
+
+// expire is called after each Advance, with its watermark. All tasks of the query then have the same floor.
+func (k *keeper) expire(watermark int64) {
+	p := k.policy
+	if p == nil || !p.Keeps() && !p.Restored {
+		return
+	}
+	if !k.flow.Behind() {
+		if watermark >= operator.End {
+			p.Follow(math.MaxInt64)
+		} else {
+			p.Follow(millis(watermark))
+		}
+		k.flow.Expire(watermark)
+	}
+	if k.peers != nil && p.Keeps() {
+		k.shared().Highest(&p.At)
+	}
+}
+
+// Operators implements probe.Inspected.
+func (k *keeper) Operators() []stats.Operator {
+	operators := k.query.Operators()
+	for i := len(operators) - 1; i >= 0; i-- {
+		if operators[i].Kind == stats.WindowOperator {
+			operators[i].Corrections = k.policy.Corrections()
+			break
+		}
+	}
+	return operators
+}
+
+// declareRows adds to the outline of a stage whether its rows are a table, and when its windows can be revised.
+func declareRows(outline *gstorm.Outline, p *planner.Plan, stage *planner.Stage) {
+	outline.Rows = rowkind.Outline{Filters: stage.Filters(), Window: stage.Window()}
+	if stage.Call == nil {
+		if outline.Rows.Table = p.Updating; p.Key != nil {
+			outline.Rows.Key = append([]string{}, keyNames(p)...)
+		}
+	}
+	if w := outline.Rows.Window; w != nil && w.Most == rowkind.Always {
+		outline.Config[gstorm.TimeLateness] = float64(p.Lateness) / value.Second
+	}
+}

@@ -1,0 +1,170 @@
+package operator
+
+import "github.com/gstorm/gstorm/internal/sql/value"
+
+// A Group that is Revisable moves each group that it emits to its table of closed groups. A row for such a group moves it back, so the next
+// Advance that finds it due emits it again, once for any number of rows. That also marks the groups that the end of the input has emitted.
+
+// Lateness is late.Policy, which documents it, with times in microseconds.
+type Lateness interface {
+	Keeps() bool
+	Corrects() bool
+	Floor() int64
+	Limit() int
+	Evict(end int64)
+	Splits(start int64) bool
+	WarnOfSplit()
+	Corrected()
+}
+
+// WindowsBefore returns the Windows that make the windows of an input, with only Filter, Project and Expand between
+// them; nil: there is none.
+func WindowsBefore(input *Node) *Windows {
+	for ; len(input.Inputs) == 1; input = input.Inputs[0] {
+		switch o := input.Operator.(type) {
+		case *Windows:
+			return o
+		case *Panes:
+			return o.Windows
+		case *Filter, *Project, *Expand:
+		default:
+			return nil
+		}
+	}
+	return nil
+}
+
+// prepareRevisions makes the tables of closed groups. They come last, because format 1 numbers the tables.
+func (f *Flow) prepareRevisions() {
+	for _, n := range f.nodes {
+		if g, is := n.Operator.(*Group); is && g.Revisable {
+			g.closed = f.store.NewTable()
+			g.closed.SetGap(g.gap())
+			WindowsBefore(n.Inputs[0]).revised = g
+			f.revisable = append(f.revisable, g)
+		}
+	}
+}
+
+// SetLateness is called before the first row. Without it, no closed group is kept.
+func (f *Flow) SetLateness(l Lateness) {
+	f.context.lateness, f.context.keeps, f.context.corrects = l, l.Keeps(), l.Corrects()
+}
+
+// admits reports whether the windows of a pane take a row. With allowed lateness all of them must, so that it is in all results or in none.
+func (w *Windows) admits(c *Context, in pane) bool {
+	if c.lateness == nil || !w.Timed {
+		return true
+	}
+	g, splits := w.revised, c.lateness.Splits(w.start(in, in.first))
+	if g == nil || !c.keeps {
+		if splits && in.last > c.Mark {
+			c.lateness.WarnOfSplit()
+		}
+		return true
+	}
+	if splits || c.corrects && in.first != in.last && in.first <= g.floor(c) {
+		return !c.judge(g, true)
+	}
+	return true
+}
+
+func (g *Group) floor(c *Context) int64 { return c.lateness.Floor() - g.Clock.Delay }
+
+// isLate is Clock.Late for the window with an end.
+func (g *Group) isLate(c *Context, end int64) bool {
+	if c.keeps && g.Revisable {
+		if expired := end <= g.floor(c); expired || c.corrects {
+			return c.judge(g, expired)
+		}
+	}
+	return g.Clock.Late(c, g, end-1)
+}
+
+// reopen moves the closed group with the current key back, and returns its entry, to be edited; nil: there is none.
+func (g *Group) reopen(c *Context) (key string, e value.Row) {
+	if !g.Revisable || g.closed.Len() == 0 || value.IntAt(string(g.key[:timeBytes])) > g.latestClosed() {
+		return "", nil
+	}
+	key = string(g.key)
+	if e = g.closed.Get(key); e == nil {
+		return "", nil
+	}
+	g.closed.Put(key, nil)
+	g.Groups.Put(key, e)
+	if c.lateness != nil {
+		c.lateness.Corrected()
+	}
+	return g.Groups.Edit(g.key)
+}
+
+// latestClosed returns a time after which no closed group ends. It spares the groups of new windows a lookup.
+func (g *Group) latestClosed() int64 {
+	if !g.knowsLatest {
+		key, _ := g.closed.Last("", timeKey(End))
+		g.latest, g.knowsLatest = value.IntAt(key), true
+	}
+	return g.latest
+}
+
+// retain keeps a group that was just emitted, and reports whether it has.
+func (g *Group) retain(c *Context, end int64, key string, e value.Row) bool {
+	if !c.keeps || !g.Revisable || !c.corrects && c.Watermark < End {
+		return false
+	}
+	if g.closed.Len() >= 2*c.lateness.Limit() { // Expire only follows a whole Advance
+		c.lateness.Evict(end + g.Clock.Delay)
+	}
+	if end <= g.floor(c) {
+		return false
+	}
+	g.closed.Put(key, e)
+	g.latest = max(g.latest, end)
+	return true
+}
+
+// replacing returns the changes for the new result of a group with Replaces, whose entry then has that result.
+func (g *Group) replacing(c *Context, e value.Row, changes []Change) []Change {
+	old, existed := e[groupResult].([]any)
+	if existed && sameIn(old, changes[0].Row, nil) {
+		return nil
+	}
+	g.Groups.Store.Assign(&e[groupResult], value.Own(changes[0].Row))
+	if !existed {
+		return changes
+	}
+	return append(c.room(2), Change{c.copyOf(old), -1}, changes[0])
+}
+
+// Expire deletes the closed groups up to the floor, and raises the floor towards a watermark while there are too many. It is called after
+// an Advance to that watermark, unless the flow is Behind.
+func (f *Flow) Expire(watermark int64) {
+	c := f.context
+	for _, g := range f.revisable {
+		for key, e := g.closed.First(""); e != nil; key, e = g.closed.Next("", key) {
+			end := value.IntAt(key) + g.Clock.Delay
+			if c.keeps && g.closed.Len() > c.lateness.Limit() && end <= watermark {
+				c.lateness.Evict(end)
+			}
+			if end > watermark || c.keeps && end > c.lateness.Floor() {
+				break
+			}
+			g.closed.Put(key, nil)
+			g.Values.Clear(key)
+			f.store.Commit()
+		}
+	}
+}
+
+// hasCorrections reports whether late rows wait for the next Advance.
+func (f *Flow) hasCorrections() bool {
+	for _, n := range f.nodes {
+		switch n.Operator.(type) {
+		case *Group, *Panes:
+			if t, clock, _ := n.dueTable(); t != nil && !clock.Processing && firstTime(t) <= clock.Reached(f.context) {
+				return true
+			}
+		}
+	}
+	return false
+}

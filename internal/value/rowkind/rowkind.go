@@ -1,0 +1,43 @@
+// Package rowkind has what a built-in bolt declares about its rows: whether they are events or a table, and whether later input can
+// revise the results of its windows. Package tables passes that through a topology.
+package rowkind
+
+// Outline describes the default stream of a bolt. The zero value is for events.
+type Outline struct {
+	// Table says that rows replace or delete earlier ones.
+	Table bool
+	// Key has the fields that identify a row; nil: none are known to. It is empty if there is at most one row.
+	Key []string
+	// Filters says of a bolt without state that the number of its results for a row depends on the row's values.
+	Filters bool
+	// Window is nil unless the rows derive from windows of event time in this bolt.
+	Window *Window
+}
+
+// Window describes the results of windows.
+type Window struct {
+	// Bounds are the fields of which each identifies the window.
+	Bounds []string
+	// Fixed are the fields that no further row of the window and its group can change, including Bounds.
+	Fixed []string
+	// Most is the highest Revision that the bolt can have without a declaration, or Always if it has one.
+	Most Revision
+	// Obstacle is a clause that says why Most is Never or AfterEnd.
+	Obstacle string
+	// Ordered says that another operator of the bolt leaves out the rows before the watermark.
+	Ordered bool
+}
+
+// Revision says when a bolt emits the result of a window again. It is the value of gstorm.TimeRevises.
+type Revision string
+
+// Each revision includes those before it.
+const (
+	Never    Revision = ""
+	AfterEnd Revision = "after-end" // if a later run has rows for a window that only the end of the input has closed
+	WhenLate Revision = "when-late" // for a row within the allowed lateness, if the run has checkpoints
+	Always   Revision = "always"    // also without checkpoints, because the user has declared the lateness
+)
+
+// MessageKey is the field in which a query passes the columns of its Outline.Key to a broker.
+const MessageKey = "message key"

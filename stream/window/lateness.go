@@ -1,0 +1,247 @@
+package window
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/model/late"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+)
+
+// With a late.Policy that keeps windows, a pane stays after its last window has closed, until the floor passes that window. A value for
+// a closed window has its result emitted again at once, as an early result is.
+
+// paneWindows is for how many windows the memory of a pane itself counts towards late.Policy.Limit.
+const paneWindows = 4
+
+// retention is the closed panes of Sliding.
+type retention struct {
+	policy  *late.Policy // nil: no pane is kept
+	kept    int          // number of the first panes, all of whose windows were emitted
+	windows int          // their size
+	// repeats is set if open windows are emitted when they close, even if the end of an earlier input has emitted them as they are.
+	repeats bool
+}
+
+func (p *pane) size() int {
+	if p.spilled != nil {
+		return len(p.keys) + p.spilled.only
+	}
+	return len(p.keys)
+}
+
+// open returns the panes with a window that is not emitted yet.
+func (s *Sliding) open() []*pane { return s.panes[s.kept:] }
+
+// firstEnd returns the end of the first window that a pane is in, in units.
+func (s *Sliding) firstEnd(pane int64) int64 {
+	return floor(pane-s.length, s.slide) + s.slide + s.length
+}
+
+// admits reports whether a pane takes values. With allowed lateness all its windows must, so that a row is in all results or in none.
+func (s *Sliding) admits(pane int64) bool {
+	if s.policy.Corrects() {
+		first := s.firstEnd(pane)
+		return s.moment(first) > s.policy.At && !s.policy.Splits(s.moment(first-s.length))
+	}
+	return s.lastEnd(pane) > s.closed && (s.policy == nil || !s.policy.Splits(s.openStart(pane)))
+}
+
+// openStart returns when the first open window of a pane starts.
+func (s *Sliding) openStart(pane int64) int64 {
+	return s.moment(s.firstEnd(max(pane, s.closed)) - s.length)
+}
+
+// enter sets the pane that takes the next values.
+func (s *Sliding) enter(from int64) {
+	panes := len(s.panes)
+	s.recent = s.pane(from)
+	switch {
+	case s.policy == nil:
+	case s.lastEnd(from) > s.closed:
+		s.policy.Emitted = min(s.policy.Emitted, s.recent.start)
+	case len(s.panes) > panes:
+		s.kept, s.windows = s.kept+1, s.windows+paneWindows
+	}
+}
+
+// wasEmitted reports whether the end of an earlier run's input has emitted the window with an end as it is.
+func (s *Sliding) wasEmitted(end int64) bool {
+	return s.policy != nil && !s.repeats && s.moment(end) <= s.policy.Emitted
+}
+
+// retains reports whether the first open pane of tumbling windows stays after it has closed. Otherwise no earlier pane is left.
+func (s *Sliding) retains(p *pane) bool {
+	if s.policy == nil {
+		return false
+	}
+	if !s.policy.Corrects() && isTime(s.target) {
+		s.policy.Follow(p.end)
+	} else if p.size() > s.policy.Limit {
+		s.policy.Evict(p.end)
+	}
+	if p.end > s.policy.At {
+		return true
+	}
+	s.forget(s.kept)
+	return false
+}
+
+// keepClosed counts the panes as kept whose last window has closed.
+func (s *Sliding) keepClosed() {
+	for ; s.kept < len(s.panes) && s.lastEnd(s.panes[s.kept].from) <= s.closed; s.kept++ {
+		s.windows += s.panes[s.kept].size() + paneWindows
+	}
+}
+
+// expire raises the floor, and forgets the kept panes below it.
+func (s *Sliding) expire() {
+	if s.policy == nil {
+		s.forget(s.kept)
+		return
+	}
+	s.recent = nil
+	switch {
+	case isTime(s.closed) && (s.policy.Corrects() || isTime(s.target)):
+		s.policy.Follow(s.moment(s.closed))
+	case s.closed == math.MaxInt64 && !s.behind():
+		s.policy.Follow(s.closed)
+		s.policy.Emitted = math.MaxInt64
+	}
+	for s.kept > 0 {
+		end := s.moment(s.lastEnd(s.panes[0].from))
+		if s.windows > s.policy.Limit {
+			s.policy.Evict(end)
+		}
+		if end > s.policy.At {
+			return
+		}
+		s.forget(1)
+	}
+}
+
+// forget removes so many kept panes.
+func (s *Sliding) forget(n int) {
+	for _, p := range s.panes[:n] {
+		if s.windows -= p.size() + paneWindows; s.saving {
+			s.over = append(s.over, p)
+		} else {
+			s.discard(p, nil)
+		}
+	}
+	clear(s.panes[:n])
+	s.panes, s.kept = s.panes[n:], s.kept-n
+}
+
+// resumeKept finds the kept panes among the restored ones. If the checkpoint may lack some results of tumbling windows, all are emitted again.
+func (s *Sliding) resumeKept(p *late.Policy) {
+	if !p.Restored || p.Unemitted && s.length == s.slide {
+		return
+	}
+	if !p.Unemitted && p.At != late.Never {
+		s.resume(p.At)
+	}
+	if s.keepClosed(); s.policy == nil {
+		s.forget(s.kept)
+	}
+}
+
+// lastClosed returns up to which end windows were emitted, in whole or in part.
+func (s *Sliding) lastClosed() int64 {
+	if s.partial != nil {
+		return max(s.closed, s.partial.End)
+	}
+	return s.closed
+}
+
+// SetLateness implements late.Bolt.
+func (b *bolt) SetLateness(p *late.Policy) {
+	b.policy = p
+	if s, is := b.windows.(*Sliding); is && p.Keeps() {
+		b.revised, s.policy, s.repeats = s, p, b.early.on // a restart emits early results, which the final ones must replace
+		p.Explain(&b.late)
+	}
+}
+
+// correct emits the closed windows again to which a value of a key was just added.
+func (b *bolt) correct(key string, out *gstorm.Collector) error {
+	s := b.revised
+	if s == nil || !s.policy.Corrects() || s.recent.from >= s.lastClosed() {
+		return nil
+	}
+	pane := s.recent.from
+	first, last := s.firstEnd(pane), min(s.lastEnd(pane), s.lastClosed())
+	if first > last {
+		return nil
+	}
+	return b.emitAll(true, out, func(emit func(*Closed)) {
+		s.previewPane(update{key, pane}, first, last, func(c *Closed) {
+			s.policy.Corrected()
+			emit(c)
+		})
+	})
+}
+
+// warnOfSplit is called when windows have taken a value, and warns if an earlier run has deleted their other values.
+func (b *bolt) warnOfSplit(at int64) {
+	if b.policy == nil || b.policy.Flushed == late.Never || b.revised != nil {
+		return
+	}
+	start := int64(math.MaxInt64)
+	switch w := b.windows.(type) {
+	case *Sliding:
+		start = w.openStart(w.recent.from)
+	case *Sessions:
+		start = at - w.gap
+	}
+	if b.policy.Splits(start) {
+		b.policy.WarnOfSplit()
+	}
+}
+
+// reach records a watermark. The next run continues from that of the data, if the end of the input leaves the windows in the state.
+func (b *bolt) reach(to time.Time) {
+	if to.UnixMilli() == math.MaxInt64 {
+		if b.revised == nil {
+			return
+		}
+		latest, known := b.policy.DataWatermark()
+		if to = time.UnixMilli(latest); !known {
+			return
+		}
+	}
+	if to.After(b.reached) {
+		b.reached = to
+	}
+}
+
+// declareRows adds to the outline of a bolt when its results can be revised.
+func (b *bolt) declareRows(v catalog.Values, outline *gstorm.Outline) {
+	if v.Has("tuples") {
+		return
+	}
+	w := &rowkind.Window{Bounds: []string{startField, endField}, Most: rowkind.WhenLate}
+	w.Fixed = slices.Concat(b.by, w.Bounds)
+	outline.Rows = rowkind.Outline{Table: b.early.on, Window: w}
+	if outline.Rows.Key = b.by; !b.grouped {
+		outline.Rows.Key = append(slices.Clone(b.by), startField)
+	}
+	if v.Has("lateness") {
+		outline.Config[gstorm.TimeLateness] = v.Duration("lateness").Seconds()
+	}
+	switch {
+	case v.Has("gap"):
+		w.Most, w.Obstacle, outline.Rows.Key = rowkind.Never, "it has sessions", nil
+	case v.Duration("lateness") > 0:
+		w.Most = rowkind.Always
+	case b.values == nil || slices.ContainsFunc(b.aggregates, Aggregate.keepsRows):
+		w.Most, w.Obstacle = rowkind.AfterEnd, "it keeps the values of all rows"
+	}
+}
+
+func (a Aggregate) keepsRows() bool {
+	return slices.Contains([]Kind{List, "array_agg", "string_agg"}, a.Kind)
+}
