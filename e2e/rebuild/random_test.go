@@ -7,8 +7,6 @@ import (
 	"math/rand/v2"
 	"net/http/httptest"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -24,6 +22,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/internal/sys/pace"
+	"github.com/gstorm/gstorm/internal/testkit/duckdb"
 	"github.com/gstorm/gstorm/internal/testkit/harness"
 	"github.com/gstorm/gstorm/internal/testkit/porttest"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
@@ -55,26 +54,11 @@ const (
 func newShop(t *testing.T, stream uint64) *shop {
 	t.Parallel()
 	s := &shop{job: newJob(t, "job.sql"), random: seed.Rand(stream), queries: map[string]string{}}
-	libraries, err := exec.Command("../../scripts/setup-libraries", "duckdb").Output()
-	s.must(err)
-	cmd := exec.Command(filepath.Join(strings.TrimSpace(string(libraries)), "duckdb/bin/python"), "../../internal/query/job/testdata/oracle.py")
-	in, _ := cmd.StdinPipe() // Start fails too
-	out, _ := cmd.StdoutPipe()
-	s.must(cmd.Start())
-	t.Cleanup(func() { _, _ = in.Close(), cmd.Wait() })
-	answers := json.NewDecoder(out)
-	answers.UseNumber()
+	database := duckdb.Start(t)
 	s.duck = func(statements ...string) [][]any {
-		var answer struct {
-			Rows  [][]any
-			Error string
-		}
-		s.must(json.NewEncoder(in).Encode(statements))
-		s.must(answers.Decode(&answer))
-		if answer.Error != "" {
-			t.Fatal(answer.Error)
-		}
-		return answer.Rows
+		rows, err := database(statements...)
+		s.must(err)
+		return rows
 	}
 	s.duck("CREATE TABLE orders (id INT, customer INT, shop STRING, cents INT)", "CREATE TABLE customers (id INT PRIMARY KEY, region STRING)", fillCustomers)
 	return s

@@ -32,6 +32,7 @@ type bolt struct {
 	columns  []column
 	sideKeys bool // the option side_keys
 	late     late.Tuples
+	policy   *late.Policy
 	first    bool // this is the component's first task
 	own      bool // the task has its keys for itself
 	reached  time.Time
@@ -66,6 +67,7 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if s := b.join.spilled; s != nil && (task.Tasks == 1 || !b.join.saving) { // a checkpoint has one watermark for all tasks
 		b.portion = s.disk.Portion()
 	}
+	b.join.continues = task.Commits && b.own && !b.rules.Left && b.rules.Tables == nil
 	b.late.Open(task)
 	b.openFigures()
 	b.keyTypes = keyTypes{log: task.Logger, first: make([][]any, len(b.sides)), unseen: len(b.sides)}
@@ -102,6 +104,7 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		at = b.reached // a static table has grown since the last run: the row replaces the stored one from now on
 	}
 	if b.join.AddMarked(side, b.spellings.Resolve(key), at.UnixMilli(), late.Watermark(out), slices.Clone(values)) {
+		b.warnOfSplit(at.UnixMilli())
 		return nil
 	}
 	return b.late.Add(out, late.By(out, b.reached), func() ([]any, error) {
@@ -158,12 +161,14 @@ type savedTime struct {
 	On    []string   `json:"on"`
 	// Ending is how far an unfinished Advance to the end of time has come; nil: there is none. It is no watermark, because the input may grow.
 	Ending *int64 `json:"ending,omitempty"`
+	// Joined is runs.joined; 0: no end of the input has left rows, as in all state of 0.4.
+	Joined uint64 `json:"joined,omitempty"`
 }
 
 func (s *savedTime) layout() string { return fmt.Sprintf("sides %q on %q", s.Sides, s.On) }
 
 func (b *bolt) now() savedTime {
-	s := savedTime{Time: b.reached.UnixMilli(), On: b.on}
+	s := savedTime{Time: b.reached.UnixMilli(), On: b.on, Joined: b.join.joinedBelow()}
 	if progress := b.join.reached; progress > s.Time && progress != math.MaxInt64 {
 		s.Ending = &progress
 	} else if b.behind {
@@ -188,12 +193,12 @@ func (b *bolt) SaveState(put func(key string, value json.RawMessage)) (err error
 	b.obsolete = nil
 	switch now := b.now(); {
 	case !b.first:
-	case b.reached.IsZero() && now.Ending == nil:
+	case b.reached.IsZero() && now.Ending == nil && now.Joined == 0:
 		if b.stored.Sides != nil { // the end of the input was the first watermark
 			put("[]", nil)
 			b.stored = savedTime{}
 		}
-	case now.Time != b.stored.Time || b.stored.Sides == nil || now.Ending != nil || b.stored.Ending != nil:
+	case now.Time != b.stored.Time || now.Joined != b.stored.Joined || b.stored.Sides == nil || now.Ending != nil || b.stored.Ending != nil:
 		value, err := json.Marshal(now)
 		if err != nil {
 			return err
@@ -231,6 +236,7 @@ func (b *bolt) RestoreState(key string, value json.RawMessage) error {
 		}
 		b.reached = time.UnixMilli(b.stored.Time)
 		b.join.Resume(*cmp.Or(b.stored.Ending, &b.stored.Time))
+		b.join.resumeAfter(b.stored.Joined)
 		return nil
 	}
 	name, err := b.nameOf(key)

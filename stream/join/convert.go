@@ -25,6 +25,9 @@ func (c Conversion) Convert(key string, value json.RawMessage, put func(key stri
 		if at.Ending != nil {
 			converted = fmt.Appendf(converted, `,"ending":%d`, *at.Ending)
 		}
+		if at.Joined > 0 {
+			converted = fmt.Appendf(converted, `,"joined":%d`, at.Joined)
+		}
 		put(key, append(converted, '}'))
 		return nil
 	}

@@ -70,6 +70,7 @@ type Join struct {
 	result  []*Row // scratch
 
 	spilled *spilled // nil: rows stay in memory
+	runs
 
 	stored []int  // rows by side, also those on disk
 	met    uint64 // rows whose group had rows of all sides
@@ -156,6 +157,8 @@ func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) { j.advance(t
 func (j *Join) advance(to int64, portion int, emit func(at int64, rows []*Row)) (done bool) {
 	j.settle()
 	j.spilled.begin()
+	emit = j.withoutRepeats(emit)
+	j.keepsAll = j.continues && to == math.MaxInt64
 	work, last := 0, int64(math.MaxInt64) // the time of the last step
 	if portion > 0 {
 		each := emit
@@ -179,7 +182,7 @@ func (j *Join) advance(to int64, portion int, emit func(at int64, rows []*Row)) 
 			due = j.due[0].At + j.rules.Within
 		}
 		now, stops := min(next, due), portion > 0 && j.spilled.used()
-		if stops && j.spilled.taken.Len() > 0 { // a checkpoint has the deletions in memory too
+		if stops && !j.keepsAll && j.spilled.taken.Len() > 0 { // a checkpoint has the deletions in memory too
 			now = min(now, firstTime(j.spilled.taken)+j.keep)
 		}
 		if now >= to || stops && work >= portion && now > last {
@@ -312,6 +315,9 @@ func (j *Join) replace(r *Row) bool {
 
 // forget removes the rows that are not needed any more at a time.
 func (j *Join) forget(at int64) {
+	if j.keepsAll {
+		return
+	}
 	if j.spilled.used() {
 		j.forgetSpilled(at)
 	}

@@ -72,7 +72,7 @@ type bolt struct {
 
 func newBolt(by []string, within int64) *bolt {
 	all := keyed.NewObjects(periodCodec)
-	return &bolt{Keeper: all, by: by, periods: periods{within: within, reached: never, keys: all}}
+	return &bolt{Keeper: all, by: by, periods: periods{within: within, reached: never, lastDue: never, keys: all}}
 }
 
 // Open implements gstorm.Opener.

@@ -19,6 +19,7 @@ type periods struct {
 	within  int64
 	lag     int64                  // the largest distance of a tuple from its watermark
 	reached int64                  // the bolt's watermark
+	lastDue int64                  // of all tuples that were held
 	keys    *keyed.Objects[period] // each is due with its first held tuple, or when its last pass expires
 }
 
@@ -101,7 +102,10 @@ func (k *period) hold(h held, retried bool) {
 // false if it has stopped early, as keyed.Objects.Take does.
 func (p *periods) advance(to int64, emit func(at int64, values []any)) (done bool) {
 	p.reached = max(p.reached, to)
-	return p.keys.Take(p.reached, func(i *keyed.Item[period]) {
+	if to = p.reached; to == math.MaxInt64 { // the end of the input leaves the passes that a later run needs
+		to = p.lastDue
+	}
+	return p.keys.Take(to, func(i *keyed.Item[period]) {
 		k := &i.Value
 		if len(k.held) > 0 && k.held[0].due == i.At() {
 			p.release(k, emit)
@@ -134,7 +138,11 @@ func (p *periods) release(k *period, emit func(at int64, values []any)) {
 
 // schedule is called after each change of a key. It deletes one that has nothing left.
 func (p *periods) schedule(i *keyed.Item[period]) {
-	switch k := &i.Value; {
+	k := &i.Value
+	if len(k.held) > 0 {
+		p.lastDue = max(p.lastDue, k.held[len(k.held)-1].due)
+	}
+	switch {
 	case len(k.held) > 0 && (k.last == never || k.held[0].due < k.last+p.within):
 		p.keys.Schedule(i, k.held[0].due)
 	case k.last != never:

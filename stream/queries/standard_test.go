@@ -1,13 +1,9 @@
 package queries_test
 
 import (
-	"bufio"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,36 +11,19 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/testkit/duckdb"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
 // startDuck returns a function that has DuckDB run statements, and returns the first column of the last one.
 func startDuck(t *testing.T) func(statements ...string) []string {
-	libraries, err := exec.Command("../../scripts/setup-libraries", "duckdb").Output()
-	if err != nil {
-		t.Fatalf("install DuckDB: %v", err)
-	}
-	cmd := exec.Command(filepath.Join(strings.TrimSpace(string(libraries)), "duckdb/bin/python"), "../../internal/query/job/testdata/oracle.py")
-	cmd.Stderr = os.Stderr
-	in, _ := cmd.StdinPipe() // Start fails too
-	out, _ := cmd.StdoutPipe()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _, _ = in.Close(), cmd.Wait() })
-	answers := json.NewDecoder(bufio.NewReader(out))
+	database := duckdb.Start(t)
 	return func(statements ...string) (column []string) {
-		var answer struct {
-			Rows  [][]any
-			Error string
+		rows, err := database(statements...)
+		if err != nil {
+			t.Fatalf("%v in %s", err, statements[len(statements)-1])
 		}
-		if err := json.NewEncoder(in).Encode(statements); err != nil {
-			t.Fatal(err)
-		}
-		if err := answers.Decode(&answer); err != nil || answer.Error != "" {
-			t.Fatalf("%v %s in %s", err, answer.Error, statements[len(statements)-1])
-		}
-		for _, row := range answer.Rows {
+		for _, row := range rows {
 			column = append(column, fmt.Sprint(row[0]))
 		}
 		return column

@@ -1,18 +1,15 @@
 package sql_test
 
 import (
-	"bytes"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/expression"
+	"github.com/gstorm/gstorm/internal/testkit/duckdb"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 	"github.com/gstorm/gstorm/stream/sql"
 )
@@ -229,32 +226,13 @@ func compiled(t *testing.T, query string, fields gstorm.Fields, key string) *exp
 // askDuckDB returns the rows of the last statement of each request.
 func askDuckDB(t *testing.T, requests [][]string) (answers [][][]any) {
 	t.Helper()
-	libraries, err := exec.Command("../../scripts/setup-libraries", "duckdb").Output()
-	if err != nil {
-		t.Fatalf("install DuckDB: %v", err)
-	}
-	var in bytes.Buffer
+	database := duckdb.Start(t)
 	for _, r := range requests {
-		if err := json.NewEncoder(&in).Encode(r); err != nil {
-			t.Fatal(err)
+		rows, err := database(r...)
+		if err != nil {
+			t.Fatalf("%s: %v", r, err)
 		}
-	}
-	cmd := exec.Command(filepath.Join(strings.TrimSpace(string(libraries)), "duckdb/bin/python"), "../../internal/query/job/testdata/oracle.py")
-	cmd.Stdin = &in
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	d := json.NewDecoder(bytes.NewReader(out))
-	for _, r := range requests {
-		var answer struct {
-			Rows  [][]any
-			Error string
-		}
-		if err := d.Decode(&answer); err != nil || answer.Error != "" {
-			t.Fatalf("%s: %v %s", r, err, answer.Error)
-		}
-		answers = append(answers, answer.Rows)
+		answers = append(answers, rows)
 	}
 	return answers
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/stream/saved"
+	"github.com/gstorm/gstorm/stream/window/internal/timescale"
 )
 
 // An out-of-order tuple must not count in a window that its own watermark has closed, although that window is still open here while
@@ -25,7 +26,7 @@ const (
 
 // judge implements windows.
 func (s *Sliding) judge(at, watermark int64, values []any) (verdict, error) {
-	pane, closed := floor(s.unit(at), s.width), s.unit(watermark)
+	pane, closed := timescale.Floor(s.scale.Unit(at), s.width), s.scale.Unit(watermark)
 	switch err := s.check.check(values); {
 	case err != nil:
 		return addNow, err
@@ -129,7 +130,7 @@ func (q *deferredTuples) load(key string, number int64, aggregates int, in *read
 		d.values, _ = both[0].([]any)
 		d.tuple, _ = both[1].([]any)
 	}
-	if err = cmp.Or(err, in.end()); err != nil || len(d.values) != aggregates || !isTime(d.at) || !isTime(d.watermark) {
+	if err = cmp.Or(err, in.end()); err != nil || len(d.values) != aggregates || !timescale.IsTime(d.at) || !timescale.IsTime(d.watermark) {
 		return cmp.Or(err, saved.ErrMalformed)
 	}
 	q.saving, q.number = true, max(q.number, number)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/stream/window/internal/timescale"
 )
 
 // An early result is the result that an open window would have if no more tuples came. Nothing about early results is saved: after a
@@ -82,7 +83,7 @@ func (e *earlyResults) take() []update {
 }
 
 // slot implements windows. It returns the start of the pane, in units.
-func (s *Sliding) slot(_ string, at int64) int64 { return floor(s.unit(at), s.width) }
+func (s *Sliding) slot(_ string, at int64) int64 { return timescale.Floor(s.scale.Unit(at), s.width) }
 
 // eachOpen implements windows.
 func (s *Sliding) eachOpen(f func(update)) {
@@ -117,7 +118,7 @@ func (s *Sliding) previewPane(u update, first, last int64, emit func(*Closed)) {
 		return
 	}
 	result := func(end int64, t table, row int) {
-		emit(&Closed{Key: u.key, Start: s.moment(end - s.length), End: s.moment(end), Results: t.results(row)})
+		emit(&Closed{Key: u.key, Start: s.scale.Moment(end - s.length), End: s.scale.Moment(end), Results: t.results(row)})
 	}
 	if p := s.panes[pivot]; s.length == s.slide {
 		row, _ := s.whole(p, u.key)

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/stream/saved"
+	"github.com/gstorm/gstorm/stream/window/internal/timescale"
 )
 
 // savedTime is what belongs to no key. The first task saves it under the key [], since time is the same for all tasks.
@@ -29,9 +30,9 @@ func (b *bolt) saveTime(put func(key string, value json.RawMessage)) (err error)
 	if s, ok := b.windows.(*Sliding); ok && s.length != s.slide {
 		progress := now.Time
 		if now.Partial = s.partial; s.behind() {
-			progress = s.moment(s.nextEnd()) - 1
-		} else if isTime(s.closed) && s.closed > s.unit(now.Time) { // restored, and not continued yet
-			progress = s.moment(s.closed)
+			progress = s.scale.Moment(s.nextEnd()) - 1
+		} else if timescale.IsTime(s.closed) && s.closed > s.scale.Unit(now.Time) { // restored, and not continued yet
+			progress = s.scale.Moment(s.closed)
 		}
 		if progress > now.Time {
 			now.Ending = &progress
@@ -143,7 +144,7 @@ func (b *bolt) unreadable(key string, err error) error {
 // resume goes on from the time that was saved.
 func (b *bolt) resume(value json.RawMessage) error {
 	var stored savedTime
-	if err := json.Unmarshal(value, &stored); err != nil || !isTime(stored.Time) {
+	if err := json.Unmarshal(value, &stored); err != nil || !timescale.IsTime(stored.Time) {
 		return b.unreadable("[]", cmp.Or(err, saved.ErrMalformed))
 	}
 	if stored.Layout != "" && stored.Layout != b.layout {

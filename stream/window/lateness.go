@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
+	"github.com/gstorm/gstorm/stream/window/internal/timescale"
 )
 
 // With a late.Policy that keeps windows, a pane stays after its last window has closed, until the floor passes that window. A value for
@@ -38,21 +39,21 @@ func (s *Sliding) open() []*pane { return s.panes[s.kept:] }
 
 // firstEnd returns the end of the first window that a pane is in, in units.
 func (s *Sliding) firstEnd(pane int64) int64 {
-	return floor(pane-s.length, s.slide) + s.slide + s.length
+	return timescale.Floor(pane-s.length, s.slide) + s.slide + s.length
 }
 
 // admits reports whether a pane takes values. With allowed lateness all its windows must, so that a row is in all results or in none.
 func (s *Sliding) admits(pane int64) bool {
 	if s.policy.Corrects() {
 		first := s.firstEnd(pane)
-		return s.moment(first) > s.policy.At && !s.policy.Splits(s.moment(first-s.length))
+		return s.scale.Moment(first) > s.policy.At && !s.policy.Splits(s.scale.Moment(first-s.length))
 	}
 	return s.lastEnd(pane) > s.closed && (s.policy == nil || !s.policy.Splits(s.openStart(pane)))
 }
 
 // openStart returns when the first open window of a pane starts.
 func (s *Sliding) openStart(pane int64) int64 {
-	return s.moment(s.firstEnd(max(pane, s.closed)) - s.length)
+	return s.scale.Moment(s.firstEnd(max(pane, s.closed)) - s.length)
 }
 
 // enter sets the pane that takes the next values.
@@ -70,7 +71,7 @@ func (s *Sliding) enter(from int64) {
 
 // wasEmitted reports whether the end of an earlier run's input has emitted the window with an end as it is.
 func (s *Sliding) wasEmitted(end int64) bool {
-	return s.policy != nil && !s.repeats && s.moment(end) <= s.policy.Emitted
+	return s.policy != nil && !s.repeats && s.scale.Moment(end) <= s.policy.Emitted
 }
 
 // retains reports whether the first open pane of tumbling windows stays after it has closed. Otherwise no earlier pane is left.
@@ -78,7 +79,7 @@ func (s *Sliding) retains(p *pane) bool {
 	if s.policy == nil {
 		return false
 	}
-	if !s.policy.Corrects() && isTime(s.target) {
+	if !s.policy.Corrects() && timescale.IsTime(s.target) {
 		s.policy.Follow(p.end)
 	} else if p.size() > s.policy.Limit {
 		s.policy.Evict(p.end)
@@ -105,14 +106,14 @@ func (s *Sliding) expire() {
 	}
 	s.recent = nil
 	switch {
-	case isTime(s.closed) && (s.policy.Corrects() || isTime(s.target)):
-		s.policy.Follow(s.moment(s.closed))
+	case timescale.IsTime(s.closed) && (s.policy.Corrects() || timescale.IsTime(s.target)):
+		s.policy.Follow(s.scale.Moment(s.closed))
 	case s.closed == math.MaxInt64 && !s.behind():
 		s.policy.Follow(s.closed)
 		s.policy.Emitted = math.MaxInt64
 	}
 	for s.kept > 0 {
-		end := s.moment(s.lastEnd(s.panes[0].from))
+		end := s.scale.Moment(s.lastEnd(s.panes[0].from))
 		if s.windows > s.policy.Limit {
 			s.policy.Evict(end)
 		}
@@ -198,7 +199,7 @@ func (b *bolt) warnOfSplit(at int64) {
 		start = at - w.gap
 	}
 	if b.policy.Splits(start) {
-		b.policy.WarnOfSplit()
+		b.policy.WarnOfSplit(late.SplitWindow)
 	}
 }
 

@@ -132,9 +132,6 @@ func (r *reader) whole() int64 {
 	return n
 }
 
-// isTime reports whether a number can be a time, so that computing with it does not overflow.
-func isTime(n int64) bool { return n > -1<<60 && n < 1<<60 }
-
 func (r *reader) fail(err error) {
 	if r.err == nil {
 		r.err = err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/stream/saved"
+	"github.com/gstorm/gstorm/stream/window/internal/timescale"
 )
 
 // Sessions puts values into windows that end when a key has had no value for a while.
@@ -276,7 +277,7 @@ func (s *Sessions) load(key string, numbers []int64, in *reader) error {
 	o.end = o.last + s.gap
 	all := s.byKey[key]
 	i, _ := slices.BinarySearchFunc(all, o.first, func(o *session, first int64) int { return cmp.Compare(o.first, first) })
-	if !isTime(o.first) || !isTime(o.last) || o.first > o.id || o.id > o.last || i > 0 && o.first < all[i-1].last+s.gap || i < len(all) && all[i].first < o.last+s.gap {
+	if !timescale.IsTime(o.first) || !timescale.IsTime(o.last) || o.first > o.id || o.id > o.last || i > 0 && o.first < all[i-1].last+s.gap || i < len(all) && all[i].first < o.last+s.gap {
 		return saved.ErrMalformed
 	}
 	heap.Push(&s.ends, o)

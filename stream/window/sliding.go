@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/stream/saved"
+	"github.com/gstorm/gstorm/stream/window/internal/timescale"
 )
 
 // Bounds say where windows begin and end.
@@ -19,7 +20,7 @@ type Bounds struct {
 	Length, Slide time.Duration
 	// Zone is the time zone at whose midnight windows of whole days start; nil: UTC.
 	Zone *time.Location
-	// Calendar is a key of calendars, in place of Length and Slide; "": none.
+	// Calendar is week, month, quarter or year, in place of Length and Slide; "": none.
 	Calendar string
 	// Offset is how much later windows start. With Zone or Calendar it is added to the local time, so a day that starts at 06:00
 	// does so in summer too.
@@ -36,7 +37,7 @@ func (b *Bounds) check() error {
 	switch {
 	case b.Offset%time.Millisecond != 0:
 		return errors.New("the offset must be whole milliseconds")
-	case b.Calendar != "" && calendars[b.Calendar] == nil:
+	case b.Calendar != "" && !timescale.IsCalendar(b.Calendar):
 		return errors.New("the calendar must be week, month, quarter or year")
 	case b.Calendar != "" && (b.Length != 0 || b.Slide != 0):
 		return errors.New("windows by the calendar have neither a length nor a slide")
@@ -66,9 +67,9 @@ type Closed struct {
 
 // Sliding puts values into windows of a fixed length. Windows overlap if they slide by less than their length.
 type Sliding struct {
-	aggregates []Aggregate
-	check      table
-	scale
+	aggregates    []Aggregate
+	check         table
+	scale         timescale.Scale
 	length, slide int64 // in units of the scale
 	width         int64 // of a pane
 	panes         []*pane
@@ -127,7 +128,7 @@ func NewSliding(b Bounds, aggregates []Aggregate) (*Sliding, error) {
 	if b.Calendar != "" {
 		b.Length, b.Slide = unit, unit
 	}
-	s := &Sliding{aggregates: aggregates, check: check, scale: scaleOf(b), length: int64(b.Length / unit), slide: int64(b.Slide / unit), closed: math.MinInt64 / 2, blocks: map[block]*groups{}}
+	s := &Sliding{aggregates: aggregates, check: check, scale: timescale.New(b.Calendar, b.Zone, b.Offset), length: int64(b.Length / unit), slide: int64(b.Slide / unit), closed: math.MinInt64 / 2, blocks: map[block]*groups{}}
 	s.target = s.closed
 	s.width = divisor(s.length, s.slide)
 	return s, nil
@@ -146,11 +147,11 @@ func (s *Sliding) Add(key string, at int64, values []any) (inTime bool, err erro
 	if err := s.check.check(values); err != nil {
 		return true, err
 	}
-	if s.partial != nil && !s.policy.Corrects() && s.partial.has(s.lastEnd(floor(s.unit(at), s.width)), key) {
+	if s.partial != nil && !s.policy.Corrects() && s.partial.has(s.lastEnd(timescale.Floor(s.scale.Unit(at), s.width)), key) {
 		return false, nil
 	}
 	if s.recent == nil || at < s.recent.start || at >= s.recent.end {
-		from := floor(s.unit(at), s.width)
+		from := timescale.Floor(s.scale.Unit(at), s.width)
 		if !s.admits(from) {
 			return false, nil
 		}
@@ -199,7 +200,7 @@ func (s *Sliding) behind() bool {
 // advance implements windows.
 func (s *Sliding) advance(to int64, emit func(*Closed)) {
 	defer s.expire()
-	s.target = max(s.target, s.closed, s.unit(to))
+	s.target = max(s.target, s.closed, s.scale.Unit(to))
 	for stop := false; s.behind(); {
 		if stop {
 			return
@@ -237,7 +238,7 @@ func (s *Sliding) Next() (end int64, ok bool) {
 	if len(s.open()) == 0 {
 		return 0, false
 	}
-	return s.moment(s.nextEnd()), true
+	return s.scale.Moment(s.nextEnd()), true
 }
 
 // nextEnd returns the end of the next window that has values, in units.
@@ -249,7 +250,7 @@ func (s *Sliding) nextEnd() int64 {
 }
 
 // lastEnd returns the end of the last window that a pane is in, in units.
-func (s *Sliding) lastEnd(pane int64) int64 { return floor(pane, s.slide) + s.length }
+func (s *Sliding) lastEnd(pane int64) int64 { return timescale.Floor(pane, s.slide) + s.length }
 
 // close returns the groups of the window with an end.
 func (s *Sliding) close(end int64, emit func(*Closed)) {
@@ -263,7 +264,7 @@ func (s *Sliding) close(end int64, emit func(*Closed)) {
 
 // emitGroups emits groups of the window with an end.
 func (s *Sliding) emitGroups(end int64, all *groups, emit func(*Closed)) {
-	c := Closed{Start: s.moment(end - s.length), End: s.moment(end)}
+	c := Closed{Start: s.scale.Moment(end - s.length), End: s.scale.Moment(end)}
 	for row, key := range all.keys {
 		if !s.partial.has(end, key) {
 			c.Key, c.Results = key, all.table.results(row)
@@ -282,7 +283,7 @@ func (s *Sliding) merged(from, to int64) *groups {
 		b, part := block{p.from, s.width}, p.groups
 		for {
 			width := b.width * blockPanes
-			larger := block{floor(p.from, width), width}
+			larger := block{timescale.Floor(p.from, width), width}
 			if width >= to-from || larger.from < from || larger.from+width > to {
 				break
 			}
@@ -313,7 +314,7 @@ func (s *Sliding) merged(from, to int64) *groups {
 // outdate removes the blocks that contain a pane. To be called when the pane gets another value.
 func (s *Sliding) outdate(pane int64) {
 	for width := s.width * blockPanes; width < s.length; width *= blockPanes {
-		delete(s.blocks, block{floor(pane, width), width})
+		delete(s.blocks, block{timescale.Floor(pane, width), width})
 	}
 }
 
@@ -328,22 +329,13 @@ func (s *Sliding) pane(from int64) *pane {
 	if found {
 		return s.panes[at]
 	}
-	p := &pane{from: from, start: s.moment(from), end: s.moment(from + s.width), groups: newGroups(s.aggregates)}
+	p := &pane{from: from, start: s.scale.Moment(from), end: s.scale.Moment(from + s.width), groups: newGroups(s.aggregates)}
 	s.panes = slices.Insert(s.panes, at, p)
 	return p
 }
 
-// floor returns the last multiple of step that is not after n.
-func floor(n, step int64) int64 {
-	over := n % step
-	if over < 0 {
-		over += step
-	}
-	return n - over
-}
-
 // resume implements windows.
-func (s *Sliding) resume(to int64) { s.closed = max(s.closed, s.unit(to)) }
+func (s *Sliding) resume(to int64) { s.closed = max(s.closed, s.scale.Unit(to)) }
 
 // save implements windows. A value is saved for each key and pane, under the start of the pane in units.
 func (s *Sliding) save(out *saver) error {
@@ -378,7 +370,7 @@ func (s *Sliding) save(out *saver) error {
 
 // load implements windows.
 func (s *Sliding) load(key string, numbers []int64, in *reader) error {
-	if len(numbers) == 0 || !isTime(numbers[0]) || floor(numbers[0], s.width) != numbers[0] {
+	if len(numbers) == 0 || !timescale.IsTime(numbers[0]) || timescale.Floor(numbers[0], s.width) != numbers[0] {
 		return saved.ErrMalformed
 	}
 	s.saving = true

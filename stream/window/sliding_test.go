@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/gstorm/gstorm/stream/window/internal/timescale"
 )
 
 type arrival struct {
@@ -27,7 +29,7 @@ func model(b Bounds, values []arrival) (lines []string) {
 	}
 	sums := map[window][]int64{}
 	for _, v := range values {
-		for start := floor(v.at, slide); start > v.at-b.Length.Milliseconds(); start -= slide {
+		for start := timescale.Floor(v.at, slide); start > v.at-b.Length.Milliseconds(); start -= slide {
 			w := window{start, v.key}
 			sums[w] = append(sums[w], v.n)
 		}

@@ -144,7 +144,7 @@ func (s *Sliding) closeOverlapping(end int64, emit func(*Closed)) (done bool) {
 
 // beginClosing returns the reader of a pane for the window with an end. If that is the pane's last window, and it is not kept, its groups leave the checkpoint as they are read.
 func (s *Sliding) beginClosing(p *pane, end int64) *paneReader {
-	if p.reader = newPaneReader(p); s.saving && s.lastEnd(p.from) == end && (s.policy == nil || s.moment(end) <= s.policy.At) {
+	if p.reader = newPaneReader(p); s.saving && s.lastEnd(p.from) == end && (s.policy == nil || s.scale.Moment(end) <= s.policy.At) {
 		p.reader.out, p.removed = &s.spilled.early, true
 	}
 	return p.reader

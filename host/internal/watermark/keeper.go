@@ -175,12 +175,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 	every := time.NewTicker(timeInterval)
 	defer every.Stop()
-	for n := 0; ; n++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-every.C:
-		}
+	for n := 0; ; n++ { // the first round is at once, so that even the shortest run frees what the last one has left
 		reports := k.reports()
 		k.Receive(reports)
 		if k.send != nil {
@@ -188,6 +183,11 @@ func (k *Keeper) Run(ctx context.Context) {
 		}
 		k.tell(n%reportAllEvery == 0)
 		k.holdBack()
+		select {
+		case <-ctx.Done():
+			return
+		case <-every.C:
+		}
 	}
 }
 

@@ -129,12 +129,20 @@ func (p *Policy) Evict(end int64) {
 // Splits reports whether a window with some start may have had rows that an earlier run has deleted; false for nil.
 func (p *Policy) Splits(start int64) bool { return p != nil && start <= p.Flushed }
 
-// WarnOfSplit is called when such a window takes a row.
-func (p *Policy) WarnOfSplit() {
+// Split says what a run loses because the end of an earlier run's input has deleted state.
+type Split string
+
+// The splits, by operator.
+const (
+	SplitWindow Split = "this run has rows for a window that the end of an earlier run's input has closed, so the window gets a second, partial result"
+	SplitJoin   Split = "this run has rows within the join's interval of an earlier run, at whose end the join has deleted its rows, so matches can be missing"
+)
+
+// WarnOfSplit is called when a row is taken although Splits holds.
+func (p *Policy) WarnOfSplit(s Split) {
 	if !p.warnedOfSplit {
 		p.warnedOfSplit = true
-		p.Warn("this run has rows for a window that the end of an earlier run's input has closed, so the window gets a second, partial result: " +
-			"run the job with --catch-up, which leaves windows open")
+		p.Warn(string(s) + ": run the job with --catch-up, which closes nothing")
 	}
 }
 

@@ -22,6 +22,8 @@ func (l lateness) Floor() int64            { return l.At * value.Millisecond }
 func (l lateness) Limit() int              { return l.Policy.Limit }
 func (l lateness) Evict(end int64)         { l.Policy.Evict(-millis(-end)) }
 func (l lateness) Splits(start int64) bool { return l.Policy.Splits(millis(start)) }
+func (l lateness) WarnOfSplitWindow()      { l.WarnOfSplit(late.SplitWindow) }
+func (l lateness) WarnOfSplitJoin()        { l.WarnOfSplit(late.SplitJoin) }
 
 // millis rounds down.
 func millis(micros int64) int64 { return value.Floor(micros, value.Millisecond) / value.Millisecond }

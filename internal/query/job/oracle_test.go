@@ -1,25 +1,20 @@
 package job
 
 import (
-	"bufio"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/testkit/duckdb"
 	"github.com/gstorm/gstorm/internal/value/box"
 )
 
@@ -28,44 +23,15 @@ var seeds = flag.Int("seeds", 1, "how many times the usual number of random case
 // duck is DuckDB in a process of its own.
 type duck func(statements ...string) ([]value.Row, error)
 
-var installDuck = sync.OnceValues(exec.Command("../../../scripts/setup-libraries", "duckdb").Output)
+func startDuck(t *testing.T) duck { return withValues(duckdb.Start(t)) }
 
-func startDuck(t *testing.T) duck { return startDuckIn(t, "duckdb", installDuck) }
-
-// startDuckIn starts the DuckDB that install puts into a directory of the libraries.
-func startDuckIn(t *testing.T, directory string, install func() ([]byte, error)) duck {
-	libraries, err := install()
-	if err != nil {
-		t.Fatalf("install DuckDB: %v", err)
-	}
-	cmd := exec.Command(filepath.Join(strings.TrimSpace(string(libraries)), directory, "bin/python"), "testdata/oracle.py")
-	cmd.Stderr = os.Stderr
-	in, _ := cmd.StdinPipe() // Start fails too
-	out, _ := cmd.StdoutPipe()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _, _ = in.Close(), cmd.Wait() })
-	answers := json.NewDecoder(bufio.NewReader(out))
-	answers.UseNumber()
+func withValues(database duckdb.Database) duck {
 	return func(statements ...string) ([]value.Row, error) {
-		var answer struct {
-			Rows  []value.Row
-			Error string
+		rows, err := database(statements...)
+		for i, row := range rows {
+			rows[i] = fromDuck(row).([]any)
 		}
-		if err := json.NewEncoder(in).Encode(statements); err != nil {
-			t.Fatal(err)
-		}
-		if err := answers.Decode(&answer); err != nil {
-			t.Fatal(err)
-		}
-		if answer.Error != "" {
-			return nil, fmt.Errorf("%s", answer.Error)
-		}
-		for i, row := range answer.Rows {
-			answer.Rows[i] = fromDuck(row).([]any)
-		}
-		return answer.Rows, nil
+		return rows, err
 	}
 }
 

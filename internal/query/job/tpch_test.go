@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"math"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/testkit/duckdb"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
@@ -39,7 +39,7 @@ func TestTPCHEqualsDuckDBWhileRowsComeAndGo(t *testing.T) {
 		t.Skip("it takes many seconds")
 	}
 	t.Parallel()
-	duck := startDuckIn(t, "tpch", exec.Command("../../../scripts/setup-libraries", "tpch").Output)
+	duck := withValues(duckdb.StartWithTPCH(t))
 	ask := func(statements ...string) []value.Row {
 		rows, err := duck(statements...)
 		if err != nil {

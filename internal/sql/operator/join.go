@@ -221,6 +221,9 @@ func (j *Join) addBounded(c *Context, result []Change, side int, key string, row
 		return result
 	}
 	from, to := b.reach(side, at)
+	if c.lateness != nil && j.Outer != [2]bool{} && c.lateness.Splits(from) {
+		c.lateness.WarnOfSplitJoin()
+	}
 	j.own = value.AppendInt(value.AppendInt(j.own[:0], from), to+1)
 	result, partners := j.meet(c, result, side, Change{row, 1}, key, box.View(j.own[:8]), box.View(j.own[8:]))
 	j.own, j.packed = value.AppendInt(value.AppendInt(append(j.own[:0], key...), at), c.Next()), value.AppendRow(j.packed[:0], row)
@@ -290,6 +293,9 @@ func (j *Join) Advance(c *Context, emit Emit) {
 	if j.Bounds == nil {
 		j.TTL.expire(c, j.Rows[:]...)
 		return
+	}
+	if c.Watermark >= End && j.Outer == [2]bool{} {
+		return // a later run may have partners
 	}
 	j.Bounds.Ends.Due(j.Bounds.Clock.Reached(c)-1, func(_ int64, rest string, _ value.Row) {
 		side, key := int(rest[0]-'0'), rest[1:]

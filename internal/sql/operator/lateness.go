@@ -13,7 +13,8 @@ type Lateness interface {
 	Limit() int
 	Evict(end int64)
 	Splits(start int64) bool
-	WarnOfSplit()
+	WarnOfSplitWindow()
+	WarnOfSplitJoin()
 	Corrected()
 }
 
@@ -59,7 +60,7 @@ func (w *Windows) admits(c *Context, in pane) bool {
 	g, splits := w.revised, c.lateness.Splits(w.start(in, in.first))
 	if g == nil || !c.keeps {
 		if splits && in.last > c.Mark {
-			c.lateness.WarnOfSplit()
+			c.lateness.WarnOfSplitWindow()
 		}
 		return true
 	}

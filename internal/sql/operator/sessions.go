@@ -83,7 +83,7 @@ func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) 
 		return nil
 	}
 	if c.lateness != nil && !s.Clock.Processing && c.lateness.Splits(at-s.Gap) {
-		c.lateness.WarnOfSplit()
+		c.lateness.WarnOfSplitWindow()
 	}
 	session[sessionEnd] = end
 	s.schedule(partition+timeKey(start), session)

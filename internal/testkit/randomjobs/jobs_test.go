@@ -56,6 +56,7 @@ type job struct {
 	bad     []int     // their ids
 	want    outcome
 	columns []string // of the results that the model has
+	outer   bool     // it is a left join
 	hasLate bool     // the operator has a stream of late rows that is subscribed to
 
 	// declare adds the operator, and returns the id of the component with its results.
@@ -184,6 +185,7 @@ func (j *job) sessions(r *rand.Rand) {
 
 func (j *job) joinOf(r *rand.Rand, o options, left bool, clause string) {
 	o["on"], o["kind"], o["sides"] = "k", map[bool]string{false: "inner", true: "left"}[left], []any{"a", "b"}
+	j.outer = left
 	j.builtin("join", o, true, "k", "a_id", "b_id")
 	j.orSQL(r, "SELECT a.k, a.id AS a_id, b.id AS b_id FROM a_in a %s JOIN %s", map[bool]string{true: "LEFT"}[left], clause)
 }

@@ -156,11 +156,7 @@ func check(t *testing.T, seed int, folder string) {
 		lost = run.life(j.topology(c, r, results, late), interruption)
 	}
 
-	var want []string
-	for _, result := range j.want.results {
-		want = append(want, text(result.values))
-	}
-	same(t, "results", want, results.rows)
+	same(t, "results", j.want.texts(), results.rows)
 	missing := len(j.bad)
 	if j.hasLate {
 		same(t, "late rows", texts(j.want.late), late.rows)
@@ -172,6 +168,13 @@ func check(t *testing.T, seed int, folder string) {
 	}
 	lateLetters := slices.Repeat([]string{deadletters.LateStream}, missing-len(j.bad))
 	same(t, "dead letters", append(texts(j.bad), lateLetters...), run.deadLetters())
+}
+
+func (o outcome) texts() (rows []string) {
+	for _, result := range o.results {
+		rows = append(rows, text(result.values))
+	}
+	return rows
 }
 
 func texts(ids []int) (list []string) {
@@ -201,6 +204,9 @@ type runner struct {
 
 	children         *oldJob // starts the processes of the job, and reads its log; nil: it has none
 	interruptsWithin int     // rows of a life; 0: 10 or 150
+
+	catchesUp bool // the next life does, with one worker
+	pauses    bool // a life whose sources are endless lasts until they have long been idle
 
 	slowStops bool        // a stop has to handle a backlog, because no checkpoint carries it, and can reach the drain limit
 	stopped   atomic.Bool // the current life was told to stop
@@ -262,6 +268,7 @@ func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 		slices.Sort(self.Tasks)
 		o := launch.Options{Logger: log, Secrets: secrets.Given(func(string) string { return "" }, ""), MissingSecret: secrets.HowToGive}
 		o.Letters = func(string) (*deadletters.List, error) { return r.lettersOf(self.Worker), nil }
+		o.CatchUp = r.catchesUp
 		if r.children != nil {
 			o.Starter, o.Logger = r.children.starter(), slog.New(slog.NewTextHandler(r.children, nil))
 		}
@@ -325,7 +332,9 @@ func (r *runner) life(topology *gstorm.Topology, interruption string) (lost int)
 		close(ended)
 	}()
 	var due <-chan time.Time
-	if r.endless.Load() {
+	if r.pauses {
+		due = time.After(10 * idle)
+	} else if r.endless.Load() && !r.catchesUp {
 		due = time.After(idle / 2) // before a source without rows counts as idle
 	}
 	look, limit, ending := time.NewTicker(20*time.Millisecond), time.After(time.Hour), false

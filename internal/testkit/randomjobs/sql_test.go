@@ -75,12 +75,17 @@ func TestStandardSQLIsUndisturbed(t *testing.T) {
 
 // withSource begins a topology with the spout a, whose lag is 4 seconds.
 func withSource(r *rand.Rand, c *conditions, parts [][]row) *gstorm.Builder {
-	b, seed := gstorm.NewBuilder("job"), r.Uint64()
-	b.Spout("a", func() gstorm.Spout {
+	b := gstorm.NewBuilder("job")
+	addSource(b, r, c, parts)
+	return b
+}
+
+func addSource(b *gstorm.Builder, r *rand.Rand, c *conditions, parts [][]row) *gstorm.Declarer {
+	seed := r.Uint64()
+	return b.Spout("a", func() gstorm.Spout {
 		return &source{feed: &c.feed, parts: parts, random: rand.New(rand.NewPCG(seed, 0))}
 	}).
 		Parallelism(1+r.IntN(c.MostTasks)).Output("default", fields...).EventTime("at", duration(4000)).Set(gstorm.Positions, true)
-	return b
 }
 
 func runQuery(t *testing.T, r *rand.Rand, c *conditions, folder, query string, updates bool, parts [][]row) (rows, letters []string) {
