@@ -120,6 +120,9 @@ type OutputView struct {
 	To          []string `json:"to"`
 	// Types are the declared and the inferred types of fields.
 	Types map[string]string `json:"types,omitempty"`
+	// Table is set if rows replace earlier ones. Key has the fields that identify a row, if they are known.
+	Table bool     `json:"table,omitempty"`
+	Key   []string `json:"key,omitempty"`
 }
 
 // planned returns the plan of a component, or nil if it is not known.
@@ -253,7 +256,13 @@ func viewDetail(r *record, kind, id string, now time.Time, role string) (*Compon
 	for _, name := range slices.Sorted(maps.Keys(c.Outputs)) {
 		key := streamKey{id, name}
 		n := r.now().streams[key]
-		o := OutputView{name, listed([]string(c.Outputs[name].Fields)), r.perSecond(r.latelyOfStream(key).emitted), n.emitted, n.transferred, []string{}, nil}
+		o := OutputView{
+			Stream: name, Fields: listed([]string(c.Outputs[name].Fields)), To: []string{},
+			Rate: r.perSecond(r.latelyOfStream(key).emitted), Emitted: n.emitted, Transferred: n.transferred,
+		}
+		if o.Table = name == gstorm.DefaultStream && c.Config[gstorm.StreamKind] != nil; o.Table {
+			o.Key = plan.Names(c.Config[gstorm.StreamKey])
+		}
 		if stream := c.Outputs[name]; len(stream.Types)+len(stream.Inferred) > 0 {
 			o.Types = map[string]string{}
 			maps.Copy(o.Types, stream.Inferred)

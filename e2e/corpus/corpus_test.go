@@ -35,6 +35,7 @@ var ways = []way{
 	{name: "state", run: withState},
 	{name: "killed", run: killed, interrupts: true},
 	{name: "stopped", run: stopped, interrupts: true},
+	{name: "several-runs", run: inSeveralRuns, interrupts: true},
 	{name: "handover", run: handover, interrupts: true},
 	{name: "cluster", run: onCluster, interrupts: true, cluster: true},
 	{name: "harness", run: inHarness},

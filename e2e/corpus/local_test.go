@@ -76,6 +76,16 @@ func (c *cell) stopAndResume(first, second []string) error {
 	return c.runToEnd(append(c.state(), second...)...)
 }
 
+// inSeveralRuns runs the job as cron would. A spout that pauses has caught up.
+func inSeveralRuns(c *cell) error {
+	for range 2 {
+		if err := c.run(slices.Concat(c.state(), c.pause(), []string{"--catch-up"})...).wait(); err != nil {
+			return err
+		}
+	}
+	return c.runToEnd(c.state()...)
+}
+
 // handover has a second run take the state in a bucket from the first.
 func handover(c *cell) error {
 	pause, backend := c.pause(), s3mem.New()

@@ -172,7 +172,9 @@ func (b *writerBolt) write(ctx context.Context) {
 	b.tracker.BeginWait()
 	defer b.tracker.EndWait()
 	for failures := 0; ; {
-		b.replay()
+		if !b.Env.Checkpoints.IsEnding() { // otherwise no checkpoint may follow, so the request stays for the next run
+			b.replay()
+		}
 		uncompared, g := b.outbox.Uncompared(), b.outbox.First()
 		if uncompared == "" && g == nil {
 			select {

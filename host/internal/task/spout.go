@@ -223,7 +223,7 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 		}
 		d.Flush()
 		if l.CatchesUp() {
-			finished = l.Time.NoteCatchUp(emitted, finished)
+			finished = l.Time.NoteCatchUp(emitted, finished || l.Paused())
 		}
 		l.Finished = finished
 		l.Time.Polled(emitted)

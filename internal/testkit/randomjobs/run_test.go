@@ -333,7 +333,7 @@ func (r *runner) life(topology *gstorm.Topology, interruption string) (lost int)
 	}()
 	var due <-chan time.Time
 	if r.pauses {
-		due = time.After(10 * idle)
+		due = time.After(4 * idle)
 	} else if r.endless.Load() && !r.catchesUp {
 		due = time.After(idle / 2) // before a source without rows counts as idle
 	}

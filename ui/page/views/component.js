@@ -40,8 +40,11 @@ const inputColumns = (topology) => [
 
 const typedFields = ({ fields, types }) => (fields ?? []).map((name) => (Object.hasOwn(types ?? {}, name) ? `${name} ${types[name]}` : name));
 
+const tableKind = ({ key }) => (key ? `table by ${key.join(', ')}` : 'table');
+
 const outputColumns = [
   { title: 'Stream', name: true, value: (o) => shown(o.stream) }, { title: 'Fields', name: true, wide: true, value: (o) => shown(typedFields(o).join(', ') || '–', 300) },
+  { title: 'Kind', name: true, value: (o) => (o.table ? shown(tableKind(o), 300) : 'events') },
   { title: 'To', name: true, wide: true, value: (o) => shown((o.to ?? []).join(', ') || 'nobody', 300) }, { title: 'Emits/s', number: true, value: (o) => rate(o.rate) },
   { title: 'Emitted', number: true, value: (o) => count(o.emitted) }, { title: 'Transferred', number: true, value: (o) => count(o.transferred) },
 ];
