@@ -79,3 +79,23 @@ func TestDeadLettersOfAReleaseAreImportedOnce(t *testing.T) {
 		t.Errorf("the output is %q", got)
 	}
 }
+
+// TestNoPartReplacesAWindowOfARelease: the release has deleted two windows at the end of its input, so their rows are dead letters. Later windows take late rows.
+func TestNoPartReplacesAWindowOfARelease(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"py", "sql"} {
+		program, err := programtest.Gstorm()
+		dir := t.TempDir()
+		if err = errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/0.4-windows"))); err != nil {
+			t.Fatal(err)
+		}
+		linesOf(t, dir, "sh", "-c", `mv later.json sales-2.json && ! "$0" run hours.$1 --state $1`, program, kind)
+		totals := linesOf(t, dir, "python3", "-c", `import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute("SELECT total FROM hours ORDER BY 1"))`, kind+".db")
+		if want := "(100,) (200,) (304,) (400,)\n"; totals[0] != want {
+			t.Errorf("hours.%s has the totals %q, not %q", kind, totals, want)
+		}
+		if listed := strings.Join(linesOf(t, dir, program, "dead-letters", "hours", "--run"), ""); strings.Count(listed, "allowed lateness") != 2 {
+			t.Errorf("hours.%s has the dead letters:\n%s", kind, listed)
+		}
+	}
+}

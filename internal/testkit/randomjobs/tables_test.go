@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/hosttest"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/testkit/duckdb"
@@ -258,4 +259,42 @@ func TestTablesEqualTheBatchAnswer(t *testing.T) {
 			same(t, "the view", batchAnswer(t, database, j.oracle, counted), table)
 		})
 	}
+}
+
+// TestStateStaysBoundedOverAYear: a job with the default lateness runs once a month.
+func TestStateStaysBoundedOverAYear(t *testing.T) {
+	const rowsPerMonth = 30 * 24
+	var rows []row
+	for i := range 12 * rowsPerMonth {
+		rows = append(rows, row{id: i + 1, at: start - 365*day + int64(i)*day/24, k: "ann", v: 1})
+	}
+	for name, define := range map[string]func(*tableJob, *rand.Rand){"flow": (*tableJob).flow, "query": (*tableJob).query} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, j, folder := seed.Rand(8), &tableJob{}, t.TempDir()
+			define(j, r)
+			var sizes []int
+			synctest.Test(t, func(t *testing.T) {
+				run := &runner{T: t, conditions: &conditions{Workers: 1, MostTasks: 1, Checkpoints: true}, random: r, folder: folder, store: &hosttest.Commits{}}
+				for month := 1; month <= 12; month++ {
+					run.life(j.topology(run, [][]row{rows[:month*rowsPerMonth]}), "")
+					sizes = append(sizes, run.valuesBesidesTheView())
+				}
+			})
+			if slices.Max(sizes) > 2*sizes[1] {
+				t.Errorf("%s stores these numbers of values after each month: %v", j.Form, sizes)
+			}
+		})
+	}
+}
+
+func (r *runner) valuesBesidesTheView() (count int) {
+	_, err := r.store.Load(func(c *state.Change) error {
+		if c.Component != "result" {
+			count++
+		}
+		return nil
+	})
+	r.must(err)
+	return count
 }
