@@ -108,6 +108,7 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 			}
 		}
 	}
+	f.warnOfUnfinished()
 	if time.Since(f.polled) >= f.every {
 		if err := f.poll(start{}); err != nil {
 			return line.Line{}, err

@@ -64,6 +64,7 @@ type entry struct {
 	since   time.Time // time of the first of them
 
 	probed     bool
+	endChecked bool // see warnOfUnfinished
 	compressed bool
 	key        uint32        // checksum of its first record
 	start      fingerprint   // covers that record; zero: there is none yet

@@ -25,6 +25,8 @@ type place struct {
 	Size   int64  `json:"size,omitempty"` // the size of the file when it was read to its end; 0: more may follow
 	Begin  uint32 `json:"begin"`          // checksum of the beginning, which tells whether it is still the same file
 	Name   string `json:"name,omitempty"` // of a followed file
+	// Encoding is line.Limits.Encoding when Offset was counted; "": unknown, as in the positions of 0.4.
+	Encoding string `json:"encoding,omitempty"`
 
 	// These recognize a file that is not followed under another name.
 	File uint64 `json:"file,omitempty"` // its inode
@@ -175,7 +177,7 @@ func (p place) gap(task *gstorm.TaskContext, name, why string) error {
 
 // reached returns where the tail is, without the checksum.
 func (t *tail) reached() place {
-	return place{Offset: t.behind.End, Line: t.behind.Number + int64(strings.Count(t.behind.Text, "\n")), Size: t.ended}
+	return place{Offset: t.behind.End, Line: t.behind.Number + int64(strings.Count(t.behind.Text, "\n")), Size: t.ended, Encoding: t.encoding}
 }
 
 // place returns where the tail is.
@@ -211,6 +213,9 @@ func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) error 
 	case err != nil:
 		return err
 	case begin == p.Begin:
+		if p, err = p.recoded(t.file, l); err != nil {
+			return fmt.Errorf("resume in %s: %w", t.name, err)
+		}
 		if err := t.resume(p, l); !errors.Is(err, io.EOF) {
 			return err
 		}

@@ -313,3 +313,27 @@ func TestAFileUnderAnotherNameIsNotReadAgain(t *testing.T) {
 		})
 	}
 }
+
+// The error about a line in another encoding advises this edit.
+func TestAnEditOfTheEncodingKeepsThePlace(t *testing.T) {
+	text := strings.Repeat("Gr\xf6\xdfe\n", 300) + "a\nb\nc\nd\ne\n"
+	for _, content := range []string{text, gzipped(t, text)} {
+		for _, follow := range []bool{false, content == text} {
+			options, s := map[string]any{"path": write(t, t.TempDir(), "f", content), "follow": follow, "bad_bytes": "replace"}, stored{}
+			lastOf := func(n int) any {
+				got, err := s.run(t, build(t, gstorm.SpoutKind, "lines", options).NewSpout(), n, 0, 1)
+				if err != nil || len(got) != n {
+					t.Fatalf("%d lines, %v", len(got), err)
+				}
+				return got[n-1].Values[0]
+			}
+			first := lastOf(301)
+			options["encoding"] = "windows-1252"
+			second := lastOf(1)
+			delete(options, "encoding")
+			if third := lastOf(1); first != "a" || second != "b" || third != "c" {
+				t.Errorf("with follow %t, the runs end with %q, %q and %q", follow, first, second, third)
+			}
+		}
+	}
+}

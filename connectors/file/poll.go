@@ -208,6 +208,9 @@ func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 	if t.content.known = at.Fingerprint; !e.matched {
 		t.left = time.Now()
 	}
+	if at.place, err = at.recoded(t.file, limits); err != nil {
+		return errors.Join(fmt.Errorf("resume in %s: %w", e.name, err), t.close())
+	}
 	// A copy can end before the offset, because the original may have grown before it was truncated.
 	if err := t.resume(at.place, limits); err != nil && !errors.Is(err, io.EOF) {
 		return errors.Join(err, t.close())

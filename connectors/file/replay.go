@@ -149,11 +149,15 @@ func (p *pastFile) open(search *finder, l line.Limits) (*tail, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &tail{name: p.label, until: p.Offset}
+	t := &tail{name: p.label}
 	if t.file, err = merge.Adopt(e.name, opened); err != nil {
 		return nil, err
 	}
-	if p.Fingerprint.Length > 0 {
+	end, err := p.recoded(t.file, l)
+	if err != nil {
+		return nil, errors.Join(err, t.close())
+	}
+	if t.until = end.Offset; p.Fingerprint.Length > 0 {
 		t.content = &content{file: t.file, known: p.Fingerprint}
 	}
 	return t.begin(l)
@@ -162,7 +166,8 @@ func (p *pastFile) open(search *finder, l line.Limits) (*tail, error) {
 // resume opens a file after its emitted lines. It returns nil if there are no more, or the user accepts their loss.
 func (r *replayed) resume(label string) (*tail, error) {
 	p, at := r.past[label], r.begun[label]
-	if at.Size > 0 || at.Offset >= p.Offset {
+	isComparable := p.Encoding == "" || p.Encoding == at.Encoding
+	if at.Size > 0 || isComparable && at.Offset >= p.Offset {
 		return nil, nil
 	}
 	t, err := p.open(&finder{patterns: r.patterns}, r.limits)

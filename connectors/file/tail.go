@@ -16,16 +16,17 @@ import (
 // tail reads the lines of one file, which may be compressed.
 type tail struct {
 	line.Cutter
-	name    string
-	life    int
-	file    *merge.File
-	info    os.FileInfo // identifies the file
-	content *content    // reads a followed file; nil: it is not followed
-	packed  bool        // compressed, so it is read only once
-	base    int64       // what is added to the offsets of the Cutter, if it did not begin with the file
-	lines   int64       // what is added to its line numbers
-	until   int64       // the offset at which a replay ends; 0: it is no replay
-	behind  struct {    // the last line that was returned
+	name     string
+	life     int
+	encoding string // see place.Encoding
+	file     *merge.File
+	info     os.FileInfo // identifies the file
+	content  *content    // reads a followed file; nil: it is not followed
+	packed   bool        // compressed, so it is read only once
+	base     int64       // what is added to the offsets of the Cutter, if it did not begin with the file
+	lines    int64       // what is added to its line numbers
+	until    int64       // the offset at which a replay ends; 0: it is no replay
+	behind   struct {    // the last line that was returned
 		End, Number int64
 		Text        string
 	}
@@ -83,7 +84,7 @@ func (t *tail) begin(l line.Limits) (_ *tail, err error) {
 		}
 		from = t.content
 	}
-	t.Cutter = line.CutPrefix(t.name, from, l, t.until)
+	t.Cutter, t.encoding = line.CutPrefix(t.name, from, l, t.until), l.Encoding()
 	return t, nil
 }
 

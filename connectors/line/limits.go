@@ -2,6 +2,7 @@ package line
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -35,7 +36,7 @@ type Limits struct {
 	longest  int    // maximum length in bytes
 	onLong   string // the option long_lines
 	encoding textfile.Encoding
-	encoded  bool          // encoding is set
+	named    string        // the option encoding; "": it is not set
 	onBad    string        // loseBad or replaceBad
 	oldLines bool          // a CR alone may end lines
 	json     bool          // the text is JSON, and a value may take several lines
@@ -70,9 +71,20 @@ func NewLimits(v catalog.Values) (Limits, error) {
 	if !v.Has("encoding") {
 		return l, nil
 	}
-	var err error
-	l.encoded = true
-	if l.encoding, err = textfile.Named(v.Text("encoding")); err != nil {
+	return l.InEncoding(v.Text("encoding"))
+}
+
+// detected stands for no option encoding.
+const detected = "auto"
+
+// Encoding returns a name of the option encoding, which is not empty.
+func (l Limits) Encoding() string { return cmp.Or(l.named, detected) }
+
+// InEncoding returns the limits with another encoding: a result of Encoding.
+func (l Limits) InEncoding(name string) (_ Limits, err error) {
+	if l.named = name; name == detected {
+		l.named, l.encoding = "", Limits{}.encoding
+	} else if l.encoding, err = textfile.Named(name); err != nil {
 		return l, fmt.Errorf("option encoding: %w", err)
 	}
 	return l, nil
@@ -123,7 +135,7 @@ func (l Limits) Counted(task *gstorm.TaskContext) Limits {
 // Text returns the text of a message that is UTF-8 without a byte-order mark, as nearly all are. ok is false for all others, and for some of one
 // character: Whole finds out what they are.
 func (l *Limits) Text(message []byte) (text string, ok bool) {
-	if l.encoded || len(message) < 2 || message[0] == 0 || message[0] >= byteOrderMark[0] || message[1] == 0 || !utf8.Valid(message) {
+	if l.named != "" || len(message) < 2 || message[0] == 0 || message[0] >= byteOrderMark[0] || message[1] == 0 || !utf8.Valid(message) {
 		return "", false
 	}
 	return string(message), true
