@@ -56,6 +56,12 @@ func (w *Worker) replays() bool {
 	})
 }
 
+// replaysBeforeEnd reports whether the last windows wait for replays, whose rows they would otherwise lack. Other workers may have endless spouts.
+func (w *Worker) replaysBeforeEnd() bool {
+	isAwaited := w.env.Checkpoints != nil && !w.env.Checkpoints.IsEnding() && !w.env.Drain.State().Requested()
+	return isAwaited && w.share == nil && w.rebuild == nil && w.options.Clock == nil && w.replays() && len(w.stuck()) == 0
+}
+
 func stuckError(s *stats.Stuck) error {
 	return fmt.Errorf("bolt %s (%s): the next run gets it again, and %s would make it a dead letter", s, s.Reason, gstorm.RetryMax)
 }

@@ -98,6 +98,7 @@ func New(o Options) (*Worker, error) {
 	if o.CatchUp {
 		w.env.Watermarks.CatchUp()
 	}
+	w.env.Watermarks.DelayEnd(w.replaysBeforeEnd)
 	w.env.Watermarks.UseClock(o.Clock)
 	w.env.Answer = w.functions.Send
 	if err := w.chooseMode(self); err != nil {

@@ -13,16 +13,15 @@ import (
 	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
-// hourlyJobs sum usage by customer and hour, into SQLite.
+// hourlyJobs sum usage by customer and hour, into a view. The writes to a database would hide the cost.
 var hourlyJobs = map[string]string{
 	"job.py": `from gostorm import Builtin, Topology, stream
 class Job(Topology):
     usage = stream(Builtin.spec("json_lines", path="usage.json", fields=["customer", "at", "n"], event_time="at"))
     hours = usage.group_by("customer").tumbling_window(3600).sum("n", "total")
-    hours.to(Builtin.spec("sqlite", path="out.db", table="hours", upsert=["customer", "window_start"]))`,
+    hours.to(Builtin.spec("materialize", key=["customer", "window_start"]))`,
 	"job.sql": `CREATE TABLE usage (customer INT, at TIMESTAMP, n INT, WATERMARK FOR at AS at) WITH ('connector' = 'filesystem', 'path' = 'usage.json');
-CREATE TABLE hours (customer INT, began TIMESTAMP, total BIGINT, PRIMARY KEY (customer, began) NOT ENFORCED) WITH ('connector' = 'sqlite', 'path' = 'out.db', 'table' = 'hours');
-INSERT INTO hours SELECT customer, window_start, sum(n) FROM TUMBLE(usage, at, INTERVAL '1' HOUR) GROUP BY customer, window_start, window_end;`,
+CREATE MATERIALIZED VIEW hours AS SELECT customer, window_start, sum(n) AS total FROM TUMBLE(usage, at, INTERVAL '1' HOUR) GROUP BY customer, window_start, window_end;`,
 }
 
 // BenchmarkLateness reports the CPU time with the default lateness over that with none, for 2,000,000 rows of 23 days.

@@ -41,6 +41,7 @@ type Keeper struct {
 	holds   []func() progress.Report // see Hold and watchTable
 	tables  map[string]*tableWait    // by bolt
 
+	delayed   delayedEnd
 	catchesUp bool
 	until     atomic.Int64 // see Settled; 0: it was not called
 
@@ -219,6 +220,7 @@ func (k *Keeper) reports() (list []progress.Report) {
 			list = append(list, l.reportTime())
 		}
 	}
+	k.delayed.apply(list)
 	for i := range k.bolts {
 		list = append(list, k.bolts[i].tracker.ReportTime(false))
 	}

@@ -209,7 +209,7 @@ func (r *rebuilding) addWatermark(id string) {
 		r.doubt("the former version was stopped while %s was emitting the results of its watermark, so some would be missed or repeated: run that version until they are written", o.ID)
 	}
 	switch {
-	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()):
+	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()), h.ended && r.keepsFlushedWindows(id):
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark

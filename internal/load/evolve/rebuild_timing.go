@@ -74,6 +74,12 @@ func (r *rebuilding) continuesAfter(id string) bool {
 	return slices.ContainsFunc(r.spec.Exits, func(e plan.Exit) bool { return !e.Upserts && slices.Contains(r.upstream(e.From), id) })
 }
 
+// keepsFlushedWindows reports whether a bolt can emit all windows of the history, and still continue them. Its sinks then need not delete their rows meanwhile.
+func (r *rebuilding) keepsFlushedWindows(id string) bool {
+	holdsRows := func(other string) bool { return other != id && r.branch[other] && r.part(other).of.ToldTime() }
+	return r.part(id).of.Revision() != rowkind.Never && !slices.ContainsFunc(r.upstream(id), holdsRows)
+}
+
 // warnOfFlushedWindows names the bolts that revise their results, but whose former version has deleted its open windows at the end of its input.
 func (r *rebuilding) warnOfFlushedWindows() {
 	for _, c := range r.version.Components {

@@ -282,6 +282,11 @@ func (t *Table) Clear(prefix string) {
 
 // Next is First for a caller that has deleted the entries up to a key. It does not pass their tombstones on disk, which would take quadratic time.
 func (t *Table) Next(prefix, deleted string) (key string, row value.Row) {
+	if prefix == "" && t.spilled == nil && t.hashed == nil { // a scan costs several times as much
+		if e := t.tree.first(); e != nil && e.Key >= deleted {
+			return e.Key, e.Value()
+		}
+	}
 	t.Scan(prefix, deleted[len(prefix):], func(k string, r value.Row) bool { key, row = k, r; return false })
 	return key, row
 }

@@ -40,6 +40,7 @@ func (f *Flow) prepareRevisions() {
 	for _, n := range f.nodes {
 		if g, is := n.Operator.(*Group); is && g.Revisable {
 			g.closed = f.store.NewTable()
+			g.closed.Packs = true
 			g.closed.SetGap(g.gap())
 			WindowsBefore(n.Inputs[0]).revised = g
 			f.revisable = append(f.revisable, g)
