@@ -23,6 +23,8 @@ const (
 	longestIsolation = 30 * time.Second
 	// mostVainCrashes is after how many such crashes all tuples of a process are blamed, as on Storm. The cause may be anywhere in a batch.
 	mostVainCrashes = 3
+	// probedRetries is up to how many failures isolateRetries looks for a batch. Each look costs a round trip.
+	probedRetries = 2
 	// asyncPatience is how long an isolated tuple whose handler has returned waits for its answer.
 	asyncPatience = time.Second
 )
@@ -45,6 +47,7 @@ type isolation struct {
 	lastAt   time.Time // when it has; zero: it has got none
 	deadline time.Time // zero: the process is not initialized yet
 	keeps    bool      // the process has let asyncPatience pass
+	probes   bool      // it only looks for a batch, so no answer is awaited
 }
 
 // awaitsSuspect reports whether the process gets no tuple now, because it may still crash on the last one. It may append a heartbeat to the next write.
@@ -71,7 +74,7 @@ func (s *boltSession) awaitsSuspect() bool {
 	case handled <= i.last:
 		s.probe()
 		return true
-	case idle <= i.last && !i.keeps && s.InFlight.Has([]uint64{i.last}):
+	case idle <= i.last && !i.keeps && !i.probes && s.InFlight.Has([]uint64{i.last}):
 		if i.keeps = time.Since(i.lastAt) >= asyncPatience; !i.keeps {
 			s.probe() // the process may become idle
 			return true
@@ -82,11 +85,20 @@ func (s *boltSession) awaitsSuspect() bool {
 }
 
 // isolateRetries begins an isolation for a batch with a failed tuple, if another crash would be costly. It reports whether it has.
+// It also isolates the first of several retries for noteFail, which otherwise misses a batch that fills within one write.
 func (s *boltSession) isolateRetries(batch *transfer.Batch) bool {
-	if !s.bolt.crashes.costly || s.isolation.on || batch.Failures(0) == 0 {
+	if s.isolation.on || batch.Failures(0) == 0 {
 		return false
 	}
-	s.isolation = isolation{on: true, left: batch.Len(), last: s.InFlight.LastTuple(), lastAt: time.Now(), keeps: s.isolation.keeps}
+	next := isolation{on: true, left: batch.Len(), last: s.InFlight.LastTuple(), lastAt: time.Now(), keeps: s.isolation.keeps}
+	if habits := s.Habits(); !s.bolt.crashes.costly {
+		mayFailBatches := habits.StormAPI && habits.Heartbeats && !habits.Batching && !s.FailsBatches.Load()
+		if !mayFailBatches || batch.Len()+s.Redeliveries.Len() < 2 || batch.Failures(0) > probedRetries {
+			return false
+		}
+		next.left, next.probes = 1, true
+	}
+	s.isolation = next
 	return true
 }
 
