@@ -318,6 +318,9 @@ func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
 		key = append(key, p.resolve(&scope{bindings: r.scope}, []syntax.Name{name}).column)
 	}
 	p.overwrites = r.key == nil || !containsAll(key, r.key)
+	if p.Lateness > 0 && identifies(key, r.node) { // one bound identifies a window; other plans stay as they were stored
+		p.overwrites = false
+	}
 	if r.updating && p.overwrites {
 		r = r.then(&operator.Latest{Key: r.indexes(key), Rows: p.Store.NewTable(), Arrivals: p.Store.NewTable()}, "Upsert by %s", nameColumns(key))
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: names[0].At, Text: "the primary key is not known to be unique in the result, so all of its rows are kept"})

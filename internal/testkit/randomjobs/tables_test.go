@@ -113,6 +113,7 @@ func (j *tableJob) query(r *rand.Rand) {
 // queryWithOption has steps after its windows that take back earlier results.
 func (j *tableJob) queryWithOption(r *rand.Rand) {
 	j.query(r)
+	j.Form = strings.Replace(j.Form, "window_start, ", "", 1) // so that its changes have the key of the view
 	then := pick(r, "? HAVING count(*) % 2 = 1",
 		"SELECT w.n AS k, window_end, count(*) AS n, sum(ids) AS ids, max(most) AS most FROM (?) w GROUP BY w.n, window_end",
 		"SELECT 1 AS k, window_end, n, ids, most FROM (?) w QUALIFY row_number() OVER (PARTITION BY window_end ORDER BY ids DESC, w.k) = 1")
