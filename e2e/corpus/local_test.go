@@ -79,7 +79,7 @@ func (c *cell) stopAndResume(first, second []string) error {
 // inSeveralRuns runs the job as cron would. A spout that pauses has caught up.
 func inSeveralRuns(c *cell) error {
 	for range 2 {
-		if err := c.run(slices.Concat(c.state(), c.pause(), []string{"--catch-up"})...).wait(); err != nil {
+		if err := c.run(slices.Concat(c.state(), c.pause(), []string{"--catch-up", "--ui", porttest.Address(c)})...).wait(); err != nil {
 			return err
 		}
 	}
