@@ -38,8 +38,8 @@ func passing(t *testing.T, times []int64, lag int64, retried int) (passed []int6
 	p.restore("k", k)
 	add(times[retried], never)
 	p.advance(math.MaxInt64, emit)
-	if p.keys.Len() > 0 {
-		t.Error("the key stays after the end")
+	if left := p.keys.Get("k"); left == nil || len(left.Value.held) > 0 {
+		t.Error("the end has not left only the last pass, which the next run needs")
 	}
 	return passed
 }

@@ -148,6 +148,7 @@ func (s *childSession) handleCommon(m *multilang.Message) bool {
 	case multilang.Log:
 		s.Log.LogAttrs(context.Background(), level(m.Level), m.Msg, slog.Int("pid", s.p.PID()), slog.String("stream", "log"))
 	case multilang.Error:
+		s.warnOfUnclassified(m)
 		s.reportError(s.readError(m), "")
 	case multilang.Background:
 		s.worksOn.Store(!m.Idle)
@@ -339,6 +340,14 @@ func level(l multilang.Level) slog.Level {
 		return slog.LevelError
 	}
 	return slog.LevelInfo
+}
+
+// warnOfUnclassified says that no rule can match an error of a bolt whose library names no classes.
+func (s *childSession) warnOfUnclassified(m *multilang.Message) {
+	if s.Settings.Errors != nil && s.Component.Kind == gstorm.BoltKind && m.Class == "" && len(m.Params) == 0 {
+		s.WarnOnce("unclassified "+s.Component.ID, 0, "this bolt has reported an error without its class, as storm.py, storm.rb and storm.js do, so retry_on and dead_letter_on "+
+			"do not apply to it: to outlast an outage, raise "+gstorm.RetryMax+" or leave it unset")
+	}
 }
 
 // tupleID returns the ID of the tuple that a message is about, for people; "" if it is about none.

@@ -86,6 +86,7 @@ type SpoutLoop struct {
 	postponed   *redelivery.Queue[acker.Outcome[tree.Message]] // failures that the spout is not notified of yet
 	held        checkpoint.HeldAcks                            // acked, but not told yet
 	window      *checkpoint.AckWindow
+	ackLimit    checkpoint.AckLimit
 	limit       atomic.Int64 // how many trees may be open if the configuration has no limit; 0: any number
 	cautious    atomic.Bool  // the limit is low, until a first checkpoint has shown that it need not wait
 	slowStart   atomic.Bool  // until that checkpoint, each acked tree raises the limit by one
@@ -228,6 +229,7 @@ func (l *SpoutLoop) Run(ctx context.Context, d SpoutDriver) error {
 		l.Finished = finished
 		l.Time.Polled(emitted)
 		l.Time.NoteLoaded(emitted, finished)
+		l.warnOfAckLimit(emitted)
 		hurry := l.window.Polled(asked, l.held.Len(), emitted)
 		if emitted || finished {
 			idle = 0

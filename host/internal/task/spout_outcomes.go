@@ -283,3 +283,11 @@ func (l *SpoutLoop) emitRecord(ctx context.Context, owner tree.Message, letter *
 	}
 	return nil
 }
+
+// warnOfAckLimit is called after each poll of the spout.
+func (l *SpoutLoop) warnOfAckLimit(emitted bool) {
+	if limit := l.ackLimit.Polled(l.held.Len(), emitted); limit > 0 {
+		l.WarnOnce("ack limit "+l.Component.ID, 0, fmt.Sprintf("this spout seems to limit its unacked messages to %d, and gets its acks only after a checkpoint, "+
+			"which bounds its rate: raise its prefetch count or page size", limit))
+	}
+}
