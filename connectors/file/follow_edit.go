@@ -115,7 +115,8 @@ func (f *files) storeAdopted(places map[string]place) (err error) {
 		at, stays := f.begun[path]
 		_, listed := slices.BinarySearch(f.all, path)
 		_, own := slices.BinarySearch(f.names, path)
-		if stays && (own || !listed && f.task.Index == 0) {
+		takesUnlisted := !listed && f.task.Index == 0
+		if stays && (own || takesUnlisted) {
 			if f.read[path], err = json.Marshal(at); err != nil {
 				return err
 			}

@@ -42,6 +42,7 @@ type followed struct {
 	polled  time.Time
 	losses  []line.Line // not reported yet
 	headers map[fileID]headerWait
+	warned  map[fileID]bool // see warnOfUnfinished
 
 	positions map[string]json.RawMessage // what Positions returns
 	forgotten forgotten
@@ -108,7 +109,6 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 			}
 		}
 	}
-	f.warnOfUnfinished()
 	if time.Since(f.polled) >= f.every {
 		if err := f.poll(start{}); err != nil {
 			return line.Line{}, err
@@ -132,7 +132,7 @@ func (s *followedFile) next() (line.Line, error) {
 		return line.Line{}, io.EOF
 	}
 	s.caughtUp = s.caughtUp || t.dry
-	t.asleep = t.dry && t.file.Released() && t.left.IsZero()
+	t.asleep = t.dry && t.file.Released() && t.left.IsZero() && !t.awaitsFinish()
 	if !errors.Is(err, io.EOF) || t.left.IsZero() || t.content.truncated || time.Since(t.left) <= lingering {
 		return l, err
 	}
@@ -160,6 +160,7 @@ func (f *followed) owns(key uint32) bool {
 // Close implements line.Source.
 func (f *followed) Close() error {
 	f.watcher.close()
+	f.warnOfUnfinished(0)
 	for _, s := range f.files {
 		s.close()
 	}

@@ -26,6 +26,11 @@ type follower struct {
 // follow runs a test in a bubble, with a spout that follows *.log in a folder with what files has.
 func follow(t *testing.T, files map[string]string, options map[string]any, test func(f *follower)) {
 	t.Helper()
+	followWith(t, "lines", files, options, test)
+}
+
+func followWith(t *testing.T, spout string, files map[string]string, options map[string]any, test func(f *follower)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		f := &follower{T: t, dir: t.TempDir()}
 		for name, text := range files {
@@ -38,7 +43,7 @@ func follow(t *testing.T, files map[string]string, options map[string]any, test 
 		if pattern, ok := options["path"].(string); ok {
 			all["path"] = filepath.Join(f.dir, pattern)
 		}
-		f.spout = build(t, gstorm.SpoutKind, "lines", all).NewSpout()
+		f.spout = build(t, gstorm.SpoutKind, spout, all).NewSpout()
 		connectortest.Open(t, f.spout)
 		defer connectortest.Close(t, f.spout)
 		test(f)

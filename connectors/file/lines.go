@@ -22,6 +22,7 @@ func following() []catalog.Option {
 		{Name: "follow", Type: catalog.Truth, Default: false, Doc: "never finish: also read lines that are added later, new files that match the patterns, and files that replace rotated or truncated ones"},
 		{Name: "start", Type: catalog.Text, Default: "beginning", Choices: []string{"beginning", "end"}, Doc: "with `follow`: read existing files from their `beginning`, or only what is added at their `end`"},
 		{Name: "poll", Type: catalog.Seconds, Default: 0.25, Doc: "with `follow`: interval at which the files are checked; this works on every file system"},
+		{Name: "finished_after", Type: catalog.Seconds, Doc: "with `follow`: a file that has not changed for so long is complete, so its last line needs no line break. Set it for uploads and exports, and not for logs, whose writers can pause within a line"},
 	}
 }
 
@@ -29,7 +30,7 @@ func following() []catalog.Option {
 const rotations = " A followed file is identified by its inode and a fingerprint of what was read, so its lines are read once when it is renamed, copied and truncated (`copytruncate`), or compressed. Rotated files with names such as `app.log.1`, `app.log-20261231` and `app.log.2.gz` need not match `path`: the spout reads what it has missed in them, but not those that existed when it first started. It can't notice a file that came and went while the topology was stopped, nor lines that `copytruncate` drops between copy and truncation. If a file is truncated while it is known to have unread lines, and there is no copy, they count as lost; with `--state` that is an error, as for a file that is gone. A task reads rotated files before the current one. Files with the same first record are read by the same task."
 
 // unreadable describes which files can be read, for the documentation.
-const unreadable = "Files in gzip and zstd format are decompressed, whatever their names are. Lines end with LF or CR LF, or with CR if a file has neither outside of quotes. The last line needs no line break, except with `follow` in a file that is not compressed. With `follow`, compressed files are read when they have not changed for four checks. Byte-order marks decide the encoding and are removed. The metric `invalid_utf8_lines` counts lines with invalid text." + rotations
+const unreadable = "Files in gzip and zstd format are decompressed, whatever their names are. Lines end with LF or CR LF, or with CR if a file has neither outside of quotes. The last line needs no line break. With `follow` it waits for one, unless it is a complete JSON object, the file is compressed, or `finished_after` has passed. With `follow`, compressed files are read when they have not changed for four checks. Byte-order marks decide the encoding and are removed. The metric `invalid_utf8_lines` counts lines with invalid text." + rotations
 
 // readFiles returns the constructor of the source of each task.
 func readFiles(v catalog.Values, l line.Limits) (func() source, error) {
@@ -45,7 +46,7 @@ func readFiles(v catalog.Values, l line.Limits) (func() source, error) {
 	}
 	return func() source {
 		if v.Bool("follow") {
-			return &followed{patterns: v.Texts("path"), atEnd: v.Text("start") == "end", every: v.Duration("poll"), limits: l}
+			return &followed{patterns: v.Texts("path"), atEnd: v.Text("start") == "end", every: v.Duration("poll"), limits: l.OfGrowingFiles(v.Duration("finished_after"))}
 		}
 		return &files{patterns: v.Texts("path"), limits: l.OfFiles()}
 	}, errors.Join(errs...)

@@ -64,7 +64,7 @@ type entry struct {
 	since   time.Time // time of the first of them
 
 	probed     bool
-	endChecked bool // see warnOfUnfinished
+	unfinished bool // it ends within its first record
 	compressed bool
 	key        uint32        // checksum of its first record
 	start      fingerprint   // covers that record; zero: there is none yet
@@ -167,7 +167,7 @@ func (e *entry) probe(l line.Limits) error {
 	case err == nil:
 		e.probed, e.key, e.start = true, crc32.ChecksumIEEE([]byte(first.Text)), t.content.fingerprint()
 	case errors.Is(err, io.EOF):
-		e.probed, e.wrongHeader = old, wrongHeader(t)
+		e.probed, e.wrongHeader, e.unfinished = old && !t.awaitsFinish(), wrongHeader(t), t.isUnfinished()
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, io.ErrUnexpectedEOF) && !old: // it is being renamed or compressed
 	case errors.Is(err, line.ErrLong): // an error only if the record is not skipped
 		e.probed, e.start = true, t.content.fingerprint()

@@ -151,9 +151,13 @@ func (s followingSpout) Loaded() bool {
 	f := s.files
 	loading := func(file *followedFile) bool {
 		t := file.tail
-		return t != nil && !file.caughtUp && (t.packed || t.behind.End <= t.info.Size()) // it may grow faster than it is read
+		if t == nil || file.caughtUp {
+			return false
+		}
+		return t.packed || t.behind.End <= t.info.Size() // it may grow faster than it is read
 	}
-	f.loaded = f.loaded || f.task != nil && !f.awaits && !slices.ContainsFunc(f.files, loading)
+	knowsAllFiles := f.task != nil && !f.awaits
+	f.loaded = f.loaded || knowsAllFiles && !slices.ContainsFunc(f.files, loading)
 	return f.loaded
 }
 
@@ -256,7 +260,7 @@ func (t *tail) resume(p place, l line.Limits) error {
 // read returns the next line: the last one may have no line break, unless the file can grow.
 func (t *tail) read() (line.Line, error) {
 	if t.content != nil && !t.packed && t.until == 0 {
-		return t.next()
+		return t.nextOfGrowing()
 	}
 	return t.last()
 }

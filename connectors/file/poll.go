@@ -72,6 +72,9 @@ func (f *followed) poll(first start) (err error) {
 	}
 	f.order()
 	f.reportHeaders()
+	if f.limits.FinishedAfter() == 0 {
+		f.warnOfUnfinished(unfinishedPatience)
+	}
 	f.shareDescriptors()
 	if f.backlog != nil && !f.awaits {
 		f.backlog.host.Idle(awaitedPart)
@@ -145,7 +148,8 @@ func (f *followed) check(s *followedFile) error {
 		f.task.Logger.Info("a followed file was renamed or removed", slog.String("file", t.name))
 		t.left = time.Now()
 	}
-	if t.dry && (t.packed || info.Size() == t.content.offset && time.Since(info.ModTime()) > lingering) {
+	isRead := info.Size() == t.content.offset && !t.isUnfinished()
+	if t.dry && (t.packed || isRead && time.Since(info.ModTime()) > lingering) {
 		t.ended = info.Size()
 	}
 	return nil

@@ -36,6 +36,8 @@ type tail struct {
 	ended  int64     // its size when it was read to its end and did not change any more; 0: more may follow
 	left   time.Time // of a followed file: when it was found without its name; zero: it has its name
 
+	finishedAfter time.Duration // see line.Limits.OfGrowingFiles
+
 	// These spare a followed file without a descriptor from being opened while it does not change.
 	seen   os.FileInfo // at the last check; nil: there was none
 	asleep bool        // it has had no line since then
@@ -60,7 +62,7 @@ func followTail(e *entry, life int, l line.Limits) (*tail, error) {
 	if err != nil {
 		return nil, err
 	}
-	return (&tail{name: e.name, life: life, file: file, content: &content{file: file}}).begin(l)
+	return (&tail{name: e.name, life: life, file: file, content: &content{file: file}, finishedAfter: l.FinishedAfter()}).begin(l)
 }
 
 // begin prepares to read from the beginning. It closes the file after an error.

@@ -1,50 +1,73 @@
 package file
 
 import (
-	"bytes"
+	"errors"
+	"io"
 	"log/slog"
 	"time"
+
+	"github.com/gstorm/gstorm/connectors/line"
 )
 
-// warnOfUnfinished names the followed files that have long ended within a line. The line is not emitted, because a writer with a buffer can
-// pause anywhere.
-func (f *followed) warnOfUnfinished() {
-	if f.task.Index > 0 {
+// unfinishedPatience is how long a followed file may end within a record before the log says so.
+const unfinishedPatience = 5 * time.Second
+
+// nextOfGrowing returns the next line of a file that may grow, or io.EOF. The last one needs no line break if it is known to be whole.
+func (t *tail) nextOfGrowing() (line.Line, error) {
+	l, err := t.next()
+	if !t.isUnfinished() {
+		return l, err
+	}
+	if t.finishedAfter > 0 {
+		info, err := t.file.Stat()
+		if err != nil {
+			return line.Line{}, err
+		}
+		if time.Since(info.ModTime()) >= t.finishedAfter {
+			return t.last()
+		}
+	}
+	if l, err = line.Decided(t.Cutter); !errors.Is(err, io.EOF) {
+		t.locate(&l)
+	}
+	return l, err
+}
+
+// isUnfinished reports whether the file ended within a record at the last look. t may be nil.
+func (t *tail) isUnfinished() bool { return t != nil && t.dry && line.Unfinished(t.Cutter) }
+
+// awaitsFinish reports whether time alone will give the file another line. t may be nil.
+func (t *tail) awaitsFinish() bool { return t.isUnfinished() && t.finishedAfter > 0 }
+
+// warnOfUnfinished names the followed files that have ended within a record for some time, each once in a run.
+func (f *followed) warnOfUnfinished(patience time.Duration) {
+	var names []string
+	warned := map[fileID]bool{}
+	note := func(e *entry, unfinished bool) {
+		switch id := idOf(e.info); {
+		case f.warned[id]:
+			warned[id] = true
+		case unfinished && e.matched && time.Since(e.info.ModTime()) >= patience:
+			warned[id], names = true, append(names, e.name)
+		}
+	}
+	for _, s := range f.files {
+		if s.entry != nil {
+			note(s.entry, s.tail.isUnfinished())
+		}
+	}
+	for _, e := range f.listing.entries {
+		if hasNoTask := e.start.Length == 0 && !e.taken; hasNoTask && f.task.Index == 0 {
+			note(e, e.unfinished)
+		}
+	}
+	if f.warned = warned; len(names) == 0 {
 		return
 	}
-	var names []string
-	for _, e := range f.listing.entries {
-		if e.endChecked || !e.matched || e.compressed || time.Since(e.info.ModTime()) < lingering {
-			continue
-		}
-		if e.endChecked = true; e.endsWithinLine() && f.awaitsRest(e) {
-			names = append(names, e.name)
-		}
+	fix := "if files are complete once they stop changing, set the option finished_after"
+	if f.limits.FinishedAfter() > 0 {
+		fix = "the file is newer than finished_after, so a later run reads it"
 	}
-	if len(names) > 0 {
-		f.task.Logger.Warn("the last line of a followed file has no line break, so it is not read: append one, or read finished files without the option follow",
-			slog.String("file", names[0]), slog.Int("files", len(names)))
-	}
-}
-
-// awaitsRest reports whether the end of a file is unread. A run without the option follow may have read it.
-func (f *followed) awaitsRest(e *entry) bool {
-	for _, s := range f.files {
-		if s.entry == e {
-			return s.tail != nil && !s.tail.packed && s.tail.behind.End != e.info.Size()
-		}
-	}
-	return true
-}
-
-// endsWithinLine returns false if the file can't be read, which its reader reports.
-func (e *entry) endsWithinLine() bool {
-	file, err := e.open()
-	if err != nil {
-		return false
-	}
-	defer func() { _ = file.Close() }()         // it was only read
-	last := make([]byte, min(2, e.info.Size())) // a character of UTF-16
-	_, err = file.ReadAt(last, e.info.Size()-int64(len(last)))
-	return err == nil && len(last) > 0 && !bytes.ContainsAny(last, "\r\n")
+	f.task.Logger.Warn("the last record of a followed file has no line break or is incomplete, so it is not read yet: "+fix,
+		slog.String("file", names[0]), slog.Int("files", len(names)))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync/atomic"
+	"time"
 	"unicode/utf8"
 
 	"github.com/gstorm/gstorm"
@@ -48,6 +49,8 @@ type Limits struct {
 	buffer   int           // how much is read at a time
 	chunk    int           // see packer.chunkSize
 	count    func()        // called for each line with invalid text
+
+	finishedAfter time.Duration // see OfGrowingFiles
 }
 
 // LimitOptions returns the options of all spouts that read lines.
@@ -135,7 +138,8 @@ func (l Limits) Counted(task *gstorm.TaskContext) Limits {
 // Text returns the text of a message that is UTF-8 without a byte-order mark, as nearly all are. ok is false for all others, and for some of one
 // character: Whole finds out what they are.
 func (l *Limits) Text(message []byte) (text string, ok bool) {
-	if l.named != "" || len(message) < 2 || message[0] == 0 || message[0] >= byteOrderMark[0] || message[1] == 0 || !utf8.Valid(message) {
+	mayBeWideOrMarked := len(message) < 2 || message[0] == 0 || message[1] == 0 || message[0] >= byteOrderMark[0]
+	if l.named != "" || mayBeWideOrMarked || !utf8.Valid(message) {
 		return "", false
 	}
 	return string(message), true
