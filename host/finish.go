@@ -59,7 +59,8 @@ func (w *Worker) replays() bool {
 // replaysBeforeEnd reports whether the last windows wait for replays, whose rows they would otherwise lack. Other workers may have endless spouts.
 func (w *Worker) replaysBeforeEnd() bool {
 	isAwaited := w.env.Checkpoints != nil && !w.env.Checkpoints.IsEnding() && !w.env.Drain.State().Requested()
-	return isAwaited && w.share == nil && w.rebuild == nil && w.options.Clock == nil && w.replays() && len(w.stuck()) == 0
+	decidesAlone := w.share == nil && w.rebuild == nil && w.options.Clock == nil
+	return isAwaited && decidesAlone && w.replays() && len(w.stuck()) == 0
 }
 
 func stuckError(s *stats.Stuck) error {

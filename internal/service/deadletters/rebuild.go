@@ -1,6 +1,9 @@
 package deadletters
 
 import (
+	"bytes"
+	"encoding/json"
+	"regexp"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
@@ -23,6 +26,22 @@ type Rebuild struct {
 // row identifies the tuple of a letter.
 type row struct{ component, stream, values string }
 
+// trailingZeros matches a number that another type writes without its last zeros.
+var trailingZeros = regexp.MustCompile(`^(-?\d+)(?:\.0+|(\.\d*[1-9])0+)$`)
+
+// untyped returns the values of a letter in a form that stays the same if the edit before a rebuild changes a field between numbers and strings.
+func untyped(values json.RawMessage) string {
+	var list []json.RawMessage
+	if json.Unmarshal(values, &list) != nil {
+		return string(values)
+	}
+	var text []byte
+	for _, v := range list {
+		text = append(append(text, trailingZeros.ReplaceAll(bytes.Trim(v, `"`), []byte("$1$2"))...), 0)
+	}
+	return string(text)
+}
+
 // BeginRebuild is called after Open in each run of a rebuild, before the journal is shared. It returns the number of letters that it moves to RebuiltStream.
 func (j *Journal) BeginRebuild(r *Rebuild) (moved int) {
 	j.rebuild, j.reread = r, map[row][]*Letter{}
@@ -35,7 +54,7 @@ func (j *Journal) BeginRebuild(r *Rebuild) (moved int) {
 			j.unsealed[id], j.changed = true, true
 			moved++
 		}
-		key := row{l.Component, l.Stream, string(l.Values)}
+		key := row{l.Component, l.Stream, untyped(l.Values)}
 		if l.Stream == RebuiltStream {
 			key.stream = l.FormerStream
 		}
@@ -54,7 +73,7 @@ func (j *Journal) isKnown(l *Letter) bool {
 	if role != plan.Copy && role != plan.Reader && !j.rebuild.Repeats(l.Component) {
 		return false
 	}
-	earlier := j.reread[row{visible, l.Stream, string(l.Values)}]
+	earlier := j.reread[row{visible, l.Stream, untyped(l.Values)}]
 	if len(earlier) == 0 {
 		if role == plan.Copy { // the other consumers have had its row
 			l.Component, l.FormerStream, l.Stream = visible, l.Stream, RebuiltStream
@@ -65,6 +84,7 @@ func (j *Journal) isKnown(l *Letter) bool {
 	isMoved := func(e *Letter) bool { return e.Stream == RebuiltStream && e.Rebuild == j.rebuild.Began }
 	if i := slices.IndexFunc(earlier, isMoved); i >= 0 {
 		l.ID, earlier[i].Stream = earlier[i].ID, earlier[i].FormerStream
+		earlier[i].Values, earlier[i].Packed = slices.Clone(l.Values), slices.Clone(l.Packed) // with today's types
 		j.unsealed[l.ID], j.changed = true, true
 	}
 	return true
