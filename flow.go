@@ -224,7 +224,7 @@ func (f *Flow) InZone(name string) *Flow { return f.windowWith("InZone", "zone",
 func (f *Flow) Offset(d time.Duration) *Flow { return f.windowWith("Offset", "offset", d.Seconds()) }
 
 // Lateness has the window before it emit its result again for each row that comes up to so long after it has closed. With 0, a window
-// whose results go to a table does not do that by default.
+// whose results go to a table does not do that by default. The results of sessions then have the field operation: insert or delete.
 func (f *Flow) Lateness(allowed time.Duration) *Flow {
 	return f.windowWith("Lateness", "lateness", allowed.Seconds())
 }
@@ -374,6 +374,8 @@ type Joining struct {
 	Within time.Duration // by how much the times may differ
 	Table  bool          // instead of Within: the other flow is a table, of which each tuple is joined with the latest row
 	Left   bool          // tuples without a partner come too
+	// Lateness is for how long a late tuple still finds its partners; only with Within.
+	Lateness time.Duration
 }
 
 // Join joins the tuples with those of another flow.
@@ -381,6 +383,9 @@ func (f *Flow) Join(other *Flow, how Joining) *Flow {
 	options := map[string]any{"table": how.Table, "left": how.Left}
 	if how.Within != 0 {
 		options["within"] = how.Within.Seconds()
+	}
+	if how.Lateness != 0 {
+		options["lateness"] = how.Lateness.Seconds()
 	}
 	return f.then(Step{Op: "join", Fields: how.On, Options: options}, other)
 }

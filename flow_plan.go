@@ -281,8 +281,10 @@ func (p *flowPlanner) join(n *flowNode, left, right flowState) {
 	}
 	n.inputs = []flowEdge{left.grouped(FieldsGrouping, n.Fields)[0], right.grouped(FieldsGrouping, n.Fields)[0]}
 	n.builtin, n.options = "join", map[string]any{"on": anyOf(n.Fields)}
-	if within := n.Options["within"]; within != nil {
-		n.options["within"] = within
+	for _, name := range []string{"within", "lateness"} {
+		if value := n.Options[name]; value != nil {
+			n.options[name] = value
+		}
 	}
 	if n.Options["left"] == true {
 		n.options["kind"] = "left"

@@ -67,7 +67,8 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if s := b.join.spilled; s != nil && (task.Tasks == 1 || !b.join.saving) { // a checkpoint has one watermark for all tasks
 		b.portion = s.disk.Portion()
 	}
-	b.join.continues = task.Commits && b.own && !b.rules.Left && b.rules.Tables == nil
+	endIsFinal := b.rules.Left && !b.policy.Corrects() // its results with nulls stand
+	b.join.continues = task.Commits && b.own && !endIsFinal && b.rules.Tables == nil
 	b.late.Open(task)
 	b.openFigures()
 	b.keyTypes = keyTypes{log: task.Logger, first: make([][]any, len(b.sides)), unseen: len(b.sides)}
@@ -103,7 +104,7 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if b.rules.Tables != nil && b.rules.Tables[side] && at.UnixMilli() == eventtime.Beginning && at.Before(b.reached) {
 		at = b.reached // a static table has grown since the last run: the row replaces the stored one from now on
 	}
-	if b.join.AddMarked(side, b.spellings.Resolve(key), at.UnixMilli(), late.Watermark(out), slices.Clone(values)) {
+	if b.add(side, b.spellings.Resolve(key), at.UnixMilli(), slices.Clone(values), out) {
 		b.warnOfSplit(at.UnixMilli())
 		return nil
 	}
@@ -114,6 +115,13 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		}
 		return []any{b.sides[side], fields}, nil
 	})
+}
+
+func (b *bolt) add(side int, key string, at int64, values []any, out *gstorm.Collector) (inTime bool) {
+	if b.policy.Corrects() {
+		return b.join.addAllowed(side, key, at, late.Watermark(out), values, b.emitter(out))
+	}
+	return b.join.AddMarked(side, key, at, late.Watermark(out), values)
 }
 
 // joinsNothing reports whether a row is part of no result because its key has a null, which equals nothing. The main side of a
@@ -134,11 +142,17 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (
 	if to.After(b.reached) && !to.Equal(gstorm.EndOfTime) {
 		b.reached = to
 	}
-	values := make([]any, len(b.columns))
 	if !b.behind || to.UnixMilli() > b.target {
 		b.target = to.UnixMilli()
 	}
-	b.behind = !b.join.advance(b.target, b.portion, func(at int64, rows []*Row) {
+	b.behind = !b.join.advance(b.target, b.portion, b.emitter(out))
+	return nil
+}
+
+// emitter returns the function that emits a result.
+func (b *bolt) emitter(out *gstorm.Collector) func(at int64, rows []*Row) {
+	values := make([]any, len(b.columns))
+	return func(at int64, rows []*Row) {
 		for i, c := range b.columns {
 			r := rows[c.side]
 			if values[i] = nil; r != nil {
@@ -147,8 +161,7 @@ func (b *bolt) Advance(_ context.Context, to time.Time, out *gstorm.Collector) (
 		}
 		b.countResult(rows, values)
 		out.EmitAt(time.UnixMilli(at), "", values...)
-	})
-	return nil
+	}
 }
 
 // Behind implements spill.Advancer.

@@ -23,6 +23,7 @@ func Definition() catalog.Definition {
 		Options: []catalog.Option{
 			{Name: "on", Type: catalog.Texts, Required: true, Doc: "the key: fields that all streams have. A null equals nothing"},
 			{Name: "within", Type: catalog.Seconds, Doc: "join each tuple of the first stream with those of the others whose times differ by no more than this"},
+			{Name: "lateness", Type: catalog.Seconds, Doc: "with `within`: the [allowed lateness](docs/concepts/late-rows.md#sessions-and-joins), for which a late tuple still finds its matches"},
 			{Name: "table", Type: catalog.Texts, Doc: "instead of `within`: these sides are tables, whose tuples each replace the one before. Each tuple of the other side is joined with what the tables have at its time"},
 			{Name: "kind", Type: catalog.Text, Default: "inner", Choices: []string{"inner", "left"}, Doc: "`left` also emits the tuples of the first stream, or of the one that is not a table, that have no match; the missing fields are null"},
 			{Name: "sides", Type: catalog.Texts, Doc: "names of the streams, in the order of the inputs; without it the IDs of their components"},
@@ -83,6 +84,7 @@ func makeJoin(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	outline.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"side", "tuple"}}
 	outline.Config = gstorm.Config{gstorm.ToldTime: true}
 	outline.Keeps = b.on
+	errs = append(errs, b.declareLateness(v, &outline))
 	return catalog.Made{Outline: outline, NewBolt: func() gstorm.Bolt {
 		task := b
 		task.join = New(b.rules)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/model/late"
 )
 
 // Rules say which rows belong together. All rows of a result have the same key.
@@ -71,6 +73,9 @@ type Join struct {
 
 	spilled *spilled // nil: rows stay in memory
 	runs
+
+	policy    *late.Policy // nil: there is no allowed lateness
+	takenLate waiting      // the taken rows that are not in taken, because they came after their time
 
 	stored []int  // rows by side, also those on disk
 	met    uint64 // rows whose group had rows of all sides
@@ -157,8 +162,11 @@ func (j *Join) Advance(to int64, emit func(at int64, rows []*Row)) { j.advance(t
 func (j *Join) advance(to int64, portion int, emit func(at int64, rows []*Row)) (done bool) {
 	j.settle()
 	j.spilled.begin()
+	if j.policy != nil {
+		j.policy.Follow(to)
+	}
 	emit = j.withoutRepeats(emit)
-	j.keepsAll = j.continues && to == math.MaxInt64
+	j.keepsAll = j.continues && to == math.MaxInt64 && j.policy == nil
 	work, last := 0, int64(math.MaxInt64) // the time of the last step
 	if portion > 0 {
 		each := emit
@@ -175,15 +183,18 @@ func (j *Join) advance(to int64, portion int, emit func(at int64, rows []*Row)) 
 		if len(j.waiting) > 0 {
 			next = j.waiting[0].due()
 		}
-		onDisk := j.spilled != nil && j.spilled.due.Len() > 0 // these rows are older
+		if len(j.due) > 0 {
+			due = j.due[0].At + j.rules.Within
+		}
+		onDisk := j.spilled != nil && j.spilled.due.Len() > 0 && firstTime(j.spilled.due)+j.rules.Within <= due
 		if onDisk {
 			due = firstTime(j.spilled.due) + j.rules.Within
-		} else if len(j.due) > 0 {
-			due = j.due[0].At + j.rules.Within
 		}
 		now, stops := min(next, due), portion > 0 && j.spilled.used()
 		if stops && !j.keepsAll && j.spilled.taken.Len() > 0 { // a checkpoint has the deletions in memory too
-			now = min(now, firstTime(j.spilled.taken)+j.keep)
+			if expires := firstTime(j.spilled.taken) + j.keep; expires < j.floor() {
+				now = min(now, expires)
+			}
 		}
 		if now >= to || stops && work >= portion && now > last {
 			j.forget(min(now, to))
@@ -318,13 +329,11 @@ func (j *Join) forget(at int64) {
 	if j.keepsAll {
 		return
 	}
-	if j.spilled.used() {
+	if at = min(at, j.floor()); j.spilled.used() {
 		j.forgetSpilled(at)
 	}
-	for len(j.taken) > 0 && j.taken[0].At+j.keep < at {
-		r := j.taken[0]
-		j.taken = shorter(j.taken)
-		r.group.sides[r.side] = shorter(r.group.sides[r.side]) // it is the oldest one there, too
+	for r := j.oldest(); r != nil && r.At+j.keep < at; r = j.oldest() {
+		j.unlist(r)
 		j.remove(r)
 	}
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/gstorm/gstorm/internal/model/late"
 )
 
-// At the end of the input, an inner join emits all results and keeps its rows. The next run takes those after the watermark again, in
-// order with its own, and omits the results that have none of its own. Rows are told apart by their numbers, so none is stored twice.
+// At the end of the input, an inner join, or one with allowed lateness, emits all results and keeps its rows. The next run takes those
+// after the watermark again, in order with its own, and omits the results that have none of its own. Rows are told apart by their
+// numbers, so none is stored twice.
 
 // runGap separates the numbers of two runs' rows. The first task stores the boundary for all, and no other has had so many more rows.
 const runGap = 1 << 36
@@ -43,9 +44,6 @@ func (j *Join) withoutRepeats(emit func(int64, []*Row)) func(int64, []*Row) {
 		}
 	}
 }
-
-// SetLateness implements late.Bolt.
-func (b *bolt) SetLateness(p *late.Policy) { b.policy = p }
 
 // warnOfSplit warns if an earlier run may have deleted the partners of a row.
 func (b *bolt) warnOfSplit(at int64) {

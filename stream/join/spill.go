@@ -16,7 +16,7 @@ import (
 const rowBytes = 280
 
 // spilled are the rows of a join that are on disk. They spill one by one, so a key may have more than fit in memory. Of the rows that were
-// taken the oldest spill, and never come back: those on disk are older than those in memory. The methods of a Join that has spilled panic as
+// taken the oldest spill, and never come back: only late rows in memory are older. The methods of a Join that has spilled panic as
 // spill.Check does.
 type spilled struct {
 	disk *spill.Disk
@@ -28,13 +28,13 @@ type spilled struct {
 
 	// filters have the side keys of the taken rows on disk, because a scan that finds nothing costs as much as others. The older one
 	// is dropped when its rows are gone.
-	filters      [2]*spill.Filter
-	older, newer int   // numbers of the rows on disk that are in them
-	added        int64 // to the newer one
-	filterBytes  int64 // of each
+	filters     [2]*spill.Filter
+	latest      [2]int64 // the time of the latest row in each
+	added       int64    // to the newer one
+	filterBytes int64    // of each
 
 	written bool    // a row has spilled
-	newest  []int64 // by side, the time of the last taken row that has spilled
+	newest  []int64 // by side, the time of the latest taken row that has spilled
 	tables  int     // number of the rows of tables that are only on disk
 
 	resident, pending int64 // estimated bytes: of the rows in groups, and of Join.changed
@@ -141,7 +141,7 @@ func (j *Join) evict(share float64, force bool) {
 			left--
 		}
 	}
-	for left := part(len(j.taken)); left > 0 && (force || j.taken[0].saved == j.saving); left-- {
+	for left := part(len(j.taken) + len(j.takenLate)); left > 0 && (force || j.oldest().saved == j.saving); left-- {
 		j.evictOldest()
 	}
 	if j.rules.Tables == nil {
@@ -194,7 +194,7 @@ func (j *Join) evictCurrent(r *Row) bool {
 
 // evictOldest moves the first taken row to disk.
 func (j *Join) evictOldest() {
-	s, r := j.spilled, j.taken[0]
+	s, r := j.spilled, j.oldest()
 	name := r.name()
 	if r.synced = s.encode(r); !r.synced {
 		s.value = append(s.value[:0], "[]"...)
@@ -209,19 +209,19 @@ func (j *Join) evictOldest() {
 		s.due.Push(j.orderKey(name), nil)
 		j.due = shorter(j.due)
 	}
-	s.written, s.newest[r.side] = true, r.At
-	j.taken, r.group.sides[r.side] = shorter(j.taken), shorter(r.group.sides[r.side])
+	s.written, s.newest[r.side] = true, max(s.newest[r.side], r.At)
+	j.unlist(r)
 	j.release(r)
 }
 
 // filter adds a row to the newer filter.
 func (s *spilled) filter(n Name) {
-	if s.filters[1] == nil || s.older == 0 && s.added > s.filterBytes/8 { // often enough, and rarely enough for the allocation
+	if s.filters[1] == nil || s.filters[0] == nil && s.added > s.filterBytes/8 { // often enough, and rarely enough for the allocation
 		s.filterBytes = min(max(s.resident, s.disk.Slack()), s.disk.Resident()) / 8
-		s.filters, s.older, s.newer, s.added = [2]*spill.Filter{s.filters[1], spill.NewFilter(s.filterBytes)}, s.newer, 0, 0
+		s.filters, s.latest, s.added = [2]*spill.Filter{s.filters[1], spill.NewFilter(s.filterBytes)}, [2]int64{s.latest[1], n.At}, 0
 	}
 	s.filters[1].Add(s.sideKey(n.Key, n.Side))
-	s.newer, s.added = s.newer+1, s.added+1
+	s.latest[1], s.added = max(s.latest[1], n.At), s.added+1
 }
 
 // begin begins a call that may read more rows than fit in memory.
@@ -290,7 +290,7 @@ func (s *spilled) between(g *group, side int, from, to int64) (rows []*Row) {
 	if s.taken.Len() == 0 || from > s.newest[side] {
 		return nil
 	}
-	if key := s.sideKey(g.key, side); !s.filters[1].MayHave(key) && (s.older == 0 || !s.filters[0].MayHave(key)) {
+	if key := s.sideKey(g.key, side); !s.filters[1].MayHave(key) && (s.filters[0] == nil || !s.filters[0].MayHave(key)) {
 		return nil
 	}
 	prefix := string(s.key)
@@ -330,15 +330,13 @@ func (j *Join) popDue() *Row {
 // forgetSpilled is forget for the rows on disk.
 func (j *Join) forgetSpilled(at int64) {
 	s := j.spilled
+	if s.latest[0]+j.keep < at {
+		s.filters[0] = nil
+	}
 	for s.taken.Len() > 0 && firstTime(s.taken)+j.keep < at {
 		key, _ := s.taken.Pop()
 		name, stored := nameIn(key), j.saving
 		j.stored[name.Side]--
-		if s.older > 0 {
-			s.older--
-		} else {
-			s.newer--
-		}
 		spill.Check(s.rows.Delete(s.rowKey(name)))
 		if r := s.held[name]; r != nil {
 			r.gone, stored = true, r.saved

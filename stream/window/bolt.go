@@ -56,36 +56,38 @@ type windows interface {
 
 // bolt puts tuples into windows and emits the results of each window when it closes. It acks tuples at once.
 type bolt struct {
-	windows    windows
-	counts     bool // windows close by themselves
-	by         []string
-	keyed      []string                 // by, in the order in which keys have the values: first those that decide which task gets a tuple (gstorm.Keeper)
-	values     []*expression.Expression // of the aggregates; nil: none
-	aggregates []Aggregate              // one for each of values
-	instants   []int                    // the aggregates that compare declared times as keys
-	lengths    []int                    // the aggregates that add intervals
-	outputs    []output                 // the option fields; nil: the tuples themselves
-	fields     []string                 // of the results
-	zoned      []int                    // see boundsToZone
-	zone       *time.Location
-	key        []byte // scratch memory of encode
-	spellings  keys.Stored
-	scratch    []any     // what valuesOf returns
-	reached    time.Time // the latest time that Advance was told
-	saved      string    // the stored savedTime, as JSON; "": there is none
-	layout     string    // see savedTime
-	first      bool      // this is the component's first task
-	own        bool      // the task has its keys for itself
-	late       late.Tuples
-	policy     *late.Policy // nil: the host has none
-	revised    *Sliding     // the windows, if they follow the policy
-	deferred   deferredTuples
-	early      earlyResults
-	showing    bool // ShowState closes the windows, so their results are not final
-	grouped    bool // by has the times of earlier windows, which are those of the results then
-	owned      bool // there are owners
-	owner      string
-	spilled    *spilled // nil: the windows stay in memory
+	windows      windows
+	counts       bool // windows close by themselves
+	by           []string
+	keyed        []string                 // by, in the order in which keys have the values: first those that decide which task gets a tuple (gstorm.Keeper)
+	values       []*expression.Expression // of the aggregates; nil: none
+	aggregates   []Aggregate              // one for each of values
+	instants     []int                    // the aggregates that compare declared times as keys
+	lengths      []int                    // the aggregates that add intervals
+	outputs      []output                 // the option fields; nil: the tuples themselves
+	fields       []string                 // of the results
+	zoned        []int                    // see boundsToZone
+	zone         *time.Location
+	key          []byte // scratch memory of encode
+	spellings    keys.Stored
+	scratch      []any     // what valuesOf returns
+	reached      time.Time // the latest time that Advance was told
+	saved        string    // the stored savedTime, as JSON; "": there is none
+	layout       string    // see savedTime
+	first        bool      // this is the component's first task
+	own          bool      // the task has its keys for itself
+	late         late.Tuples
+	policy       *late.Policy // nil: the host has none
+	revised      *Sliding     // the windows, if they follow the policy
+	lateSessions *Sessions    // likewise
+	operation    any          // the last value of the next results; nil: they are no changes
+	deferred     deferredTuples
+	early        earlyResults
+	showing      bool // ShowState closes the windows, so their results are not final
+	grouped      bool // by has the times of earlier windows, which are those of the results then
+	owned        bool // there are owners
+	owner        string
+	spilled      *spilled // nil: the windows stay in memory
 
 	lastRead     *inPlace // of the last packed row; nil: there was none
 	keyScratch   []any
@@ -159,8 +161,11 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 // add adds the values of a tuple to its windows, or defers them. It returns false if the tuple is late.
 func (b *bolt) add(key string, at int64, values []any, t *gstorm.Tuple, out *gstorm.Collector) (inTime bool, err error) {
 	watermark := late.Watermark(out)
-	if b.revised != nil {
+	if b.policy.Keeps() {
 		b.policy.Note(at, watermark)
+	}
+	if b.lateSessions != nil {
+		return b.addToSessions(key, at, values, out)
 	}
 	if at < watermark && !b.policy.Corrects() {
 		switch v, err := b.windows.judge(at, watermark, values); {
@@ -385,7 +390,9 @@ func (b *bolt) emitAll(final bool, out *gstorm.Collector, each func(emit func(*C
 		if b.early.on {
 			values = append(values, final)
 		}
-		values = append(values, results...)
+		if values = append(values, results...); b.operation != nil {
+			values = append(values, b.operation)
+		}
 		if wrong != nil && final { // a later result replaces an early one
 			out.Lost(b.incomplete(values, wrong))
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/expression"
 	"github.com/gstorm/gstorm/internal/model/late"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -41,12 +42,12 @@ func Definition() catalog.Definition {
 			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields have windows of their own. With `[window_start, window_end]` it merges what another `window` emitted for the same window"},
 			{Name: "zone", Type: catalog.Text, Doc: "time zone in which days begin, such as `Europe/Berlin`, for windows of whole days or by the calendar; also of the times in the output"},
 			{Name: "early", Type: catalog.Interval, Least: 0.001, Doc: "also emit [early results](docs/concepts/windows.md#early-results) of open windows: `true` on every update, or a number for every so many seconds"},
-			{Name: "lateness", Type: catalog.Seconds, Doc: "[allowed lateness](docs/concepts/late-rows.md) of windows with `length` or `calendar`: a row that comes within it has the result emitted again. Windows into tables have a default"},
+			{Name: "lateness", Type: catalog.Seconds, Doc: "[allowed lateness](docs/concepts/late-rows.md): a row that comes within it has the result emitted again. Windows into tables have a default, unless they are sessions"},
 			{Name: "fields", Type: catalog.Named, Doc: "the aggregates, such as `[{n: count()}, {pages: \"top(url, 3)\"}]`; without it, the tuples themselves"},
 			expression.SQLOption(),
 		},
 		Streams: []catalog.Stream{
-			{Name: "default", Fields: "those of `by`, `window_start`, `window_end` (not with `call`), `final` (only with `early`), then the names in `fields`, or `tuples`: a list with the fields of each tuple",
+			{Name: "default", Fields: "those of `by`, `window_start`, `window_end` (not with `call`), `final` (only with `early`), then the names in `fields`, or `tuples`: a list with the fields of each tuple; last `operation` (only for sessions with `lateness`)",
 				Doc: "one tuple for each window, and for each group if there is `by`"},
 			{Name: LateStream, Fields: "those of the input", Doc: "late tuples; only if all inputs have the same fields"},
 		},
@@ -98,6 +99,9 @@ func makeWindow(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) 
 	b.grouped = slices.Contains(b.by, startField) && slices.Contains(b.by, endField)
 	if b.early = (earlyResults{on: v.Has("early"), every: v.Duration("early")}); b.early.on {
 		names = slices.Concat([]string{finalField}, names)
+	}
+	if v.Has("gap") && v.Duration("lateness") > 0 {
+		b.operation, names = insert, append(names, rowkind.Operation)
 	}
 	fields := slices.Concat(b.by, []string{startField, endField}, names)
 	if b.grouped {
@@ -170,8 +174,10 @@ func open(v catalog.Values, bounds Bounds, aggregates []Aggregate) (windows, err
 		return nil, errors.New("it needs one of the options length (such as 60 seconds), calendar (such as month), gap (for sessions), tuples (for a number of them) and call (for functions)")
 	case v.Has("offset") && (v.Has("gap") || v.Has("tuples")):
 		return nil, errors.New("option offset is only for windows with the option length or calendar")
-	case v.Has("lateness") && (v.Has("gap") || v.Has("tuples")):
-		return nil, errors.New("option lateness is only for windows with the option length or calendar")
+	case v.Has("lateness") && v.Has("tuples"):
+		return nil, errors.New("option lateness is not for windows with the option tuples, which do not depend on time")
+	case v.Duration("lateness") > 0 && v.Has("gap") && v.Has("early"):
+		return nil, errors.New("sessions take only one of the options lateness and early")
 	case v.Has("calendar") && v.Has("slide"):
 		return nil, errors.New("option slide is not for windows by the calendar")
 	case v.Has("gap") && v.Has("slide"):

@@ -183,8 +183,7 @@ func (s *Sessions) preview(updates []update, emit func(*Closed)) {
 	for _, u := range updates {
 		if o := s.at(u.key, u.at); o != nil && !done[o] {
 			done[o] = true
-			s.gather(o)
-			emit(&Closed{Key: o.key, Start: o.first, End: o.last + s.gap, Results: s.table.results(int(o.row))})
+			emit(s.result(o))
 		}
 	}
 }

@@ -44,8 +44,11 @@ func shortDuration(d time.Duration) string {
 func (b *bolt) Operators() []stats.Operator {
 	o := b.probe.Report(stats.WindowOperator, b.about)
 	o.Entries = uint64(b.Keys() + len(b.deferred.waiting))
+	o.Corrections = b.policy.Corrections()
 	if s := b.revised; s != nil {
-		o.Entries, o.Corrections = o.Entries+uint64(s.windows-s.kept*paneWindows), s.policy.Corrections()
+		o.Entries += uint64(s.windows - s.kept*paneWindows)
+	} else if s := b.lateSessions; s != nil {
+		o.Entries += uint64(s.kept)
 	}
 	if open := b.windows.describeOpen(); open.Count > 0 {
 		o.Windows = &open
@@ -104,6 +107,7 @@ func (s *Sessions) describeOpen() stats.OpenWindows {
 	} else if s.restored == 0 {
 		open.Rows = s.held
 	}
+	open.Count -= uint64(s.kept)
 	open.Closes = time.UnixMilli(first).UTC()
 	return open
 }
@@ -114,7 +118,7 @@ func (s *Sessions) firstEnd() int64 {
 	for i, o := range s.ends[:min(len(s.ends), mostInspected)] {
 		if len(s.ends) > mostInspected && 2*i+2 >= mostInspected {
 			first = min(first, o.end) // it stands for the sessions below it
-		} else {
+		} else if o.stage != kept {
 			first = min(first, o.last+s.gap)
 		}
 	}

@@ -1,8 +1,10 @@
 package window
 
 import (
+	"container/heap"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -158,13 +160,93 @@ func (s *Sliding) lastClosed() int64 {
 	return s.closed
 }
 
+// A late value can extend or merge emitted sessions, so their results are changes: each is deleted before it takes the value.
+
+// The values of the field rowkind.Operation.
+const (
+	insert = "insert"
+	remove = "delete"
+)
+
+// sessionStage says whether the consumers have a result of a session with allowed lateness.
+type sessionStage uint8
+
+const (
+	unemitted     sessionStage = iota
+	restoredStage              // they may: the end of an earlier input also emits open sessions
+	kept                       // they have
+)
+
+// keptSessions is the closed sessions of Sessions.
+type keptSessions struct {
+	policy    *late.Policy // nil: none is kept
+	kept      int          // their number
+	emittedTo int64        // the restored sessions up to this end were emitted as they are
+}
+
+// expire removes a kept session below the floor. Any other is due again when the floor would pass it at the pace of the watermark.
+func (s *Sessions) expire(o *session) {
+	left := o.last + s.gap - s.policy.At
+	if left <= 0 {
+		s.kept--
+		s.remove(o)
+		return
+	}
+	o.end = s.closed + min(left, s.policy.Allowed.Milliseconds()+1, math.MaxInt64-max(s.closed, 0))
+	heap.Fix(&s.ends, int(o.at))
+}
+
+// reopen calls emit with each emitted session that a value would change.
+func (s *Sessions) reopen(key string, at int64, emit func(*Closed)) {
+	all := s.of(key)
+	for i := sort.Search(len(all), func(i int) bool { return at < all[i].last+s.gap }); i < len(all) && all[i].first-s.gap < at; i++ {
+		o := all[i]
+		switch o.stage {
+		case unemitted:
+			continue
+		case kept:
+			s.kept--
+		}
+		emit(s.result(o))
+		o.stage, o.end = unemitted, o.last+s.gap
+		heap.Fix(&s.ends, int(o.at))
+	}
+}
+
+// addToSessions is add for sessions with allowed lateness.
+func (b *bolt) addToSessions(key string, at int64, values []any, out *gstorm.Collector) (inTime bool, err error) {
+	s := b.lateSessions
+	if err := s.table.check(values); err != nil || at < s.policy.At || s.policy.Splits(at-s.gap+1) {
+		return false, err
+	}
+	b.operation = remove
+	err = b.emitAll(false, out, func(emit func(*Closed)) { s.reopen(key, at, emit) })
+	if b.operation = insert; err != nil {
+		return true, err
+	}
+	if _, err := s.Add(key, at, values); err != nil {
+		return true, err
+	}
+	if o := s.at(key, at); o.last+s.gap <= s.closed {
+		if err := b.emitAll(true, out, func(emit func(*Closed)) { emit(s.result(o)) }); err != nil {
+			out.Lost(err) // not returned: the tuple would come again, and be counted twice
+		}
+		s.policy.Corrected()
+		s.close(o)
+	}
+	return true, nil
+}
+
 // SetLateness implements late.Bolt.
 func (b *bolt) SetLateness(p *late.Policy) {
 	b.policy = p
 	if s, is := b.windows.(*Sliding); is && p.Keeps() {
 		b.revised, s.policy, s.repeats = s, p, b.early.on // a restart emits early results, which the final ones must replace
-		p.Explain(&b.late)
 	}
+	if s, is := b.windows.(*Sessions); is && p.Corrects() {
+		b.lateSessions, s.policy, s.emittedTo = s, p, math.MinInt64
+	}
+	p.Explain(&b.late, late.Option)
 }
 
 // correct emits the closed windows again to which a value of a key was just added.
@@ -206,7 +288,7 @@ func (b *bolt) warnOfSplit(at int64) {
 // reach records a watermark. The next run continues from that of the data, if the end of the input leaves the windows in the state.
 func (b *bolt) reach(to time.Time) {
 	if to.UnixMilli() == math.MaxInt64 {
-		if b.revised == nil {
+		if !b.policy.Keeps() {
 			return
 		}
 		latest, known := b.policy.DataWatermark()
@@ -234,10 +316,10 @@ func (b *bolt) declareRows(v catalog.Values, outline *gstorm.Outline) {
 		outline.Config[gstorm.TimeLateness] = v.Duration("lateness").Seconds()
 	}
 	switch {
+	case v.Duration("lateness") > 0:
+		w.Most, w.Deletes = rowkind.Always, v.Has("gap")
 	case v.Has("gap"):
 		w.Most, w.Obstacle, outline.Rows.Key = rowkind.Never, "it has sessions", nil
-	case v.Duration("lateness") > 0:
-		w.Most = rowkind.Always
 	case b.values == nil || slices.ContainsFunc(b.aggregates, Aggregate.keepsRows):
 		w.Most, w.Obstacle = rowkind.AfterEnd, "it keeps the values of all rows"
 	}

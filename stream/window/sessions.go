@@ -34,6 +34,8 @@ type Sessions struct {
 
 	held     uint64 // the sum of session.added
 	restored int    // open sessions with values of an earlier run
+
+	keptSessions
 }
 
 // sessionName says which session is which, because its first and last value can change.
@@ -47,10 +49,11 @@ type session struct {
 	key         string
 	id          int64 // time of the value that began it
 	first, last int64 // times of its values
-	end         int64 // by which it is sorted in ends: not after the real end
+	end         int64 // by which it is sorted in ends: not after the real end, unless it is kept
 	row, at     int32 // its row in the table, and its place in ends
 	chunks      int32 // on disk
 	mark        mark
+	stage       sessionStage
 	restored    bool   // it has values of an earlier run
 	added       uint64 // values, since it is in memory
 }
@@ -81,7 +84,7 @@ func (s *Sessions) Add(key string, at int64, values []any) (inTime bool, err err
 		return -1
 	})
 	if i == len(all) || at <= all[i].first-s.gap { // no session is near
-		if at+s.gap <= s.closed {
+		if at+s.gap <= s.closed && s.policy == nil {
 			return false, nil
 		}
 		o := &session{key: strings.Clone(key), id: at, first: at, last: at, row: s.take(), end: at + s.gap}
@@ -177,30 +180,59 @@ func (s *Sessions) advance(to int64, emit func(*Closed)) {
 	if s.spilled != nil && s.spilled.written {
 		portion = s.spilled.disk.Portion()
 	}
-	s.closed = max(s.closed, to)
+	if s.closed = max(s.closed, to); s.policy != nil {
+		s.policy.Follow(s.closed)
+		s.closed = min(s.closed, math.MaxInt64-1) // so that kept sessions can be after it
+	}
 	for s.fetchNext(); portion > 0 && len(s.ends) > 0 && s.ends[0].end <= s.closed; s.fetchNext() {
 		portion--
 		o := s.ends[0]
+		if o.stage == kept {
+			s.expire(o)
+			continue
+		}
 		if real := o.last + s.gap; real != o.end { // it has grown since then
 			o.end = real
 			heap.Fix(&s.ends, 0)
 			continue
 		}
-		heap.Pop(&s.ends)
-		s.held -= o.added
-		if o.restored {
-			s.restored--
+		if o.stage != restoredStage || o.end > s.emittedTo {
+			emit(s.result(o))
 		}
-		s.gather(o)
-		emit(&Closed{Key: o.key, Start: o.first, End: o.end, Results: s.table.results(int(o.row))})
-		s.release(o)
-		all := s.byKey[o.key]
-		all[0] = nil // it was the earliest session of its key
-		if len(all) == 1 {
-			delete(s.byKey, o.key)
-		} else {
-			s.byKey[o.key] = all[1:]
-		}
+		s.close(o)
+	}
+}
+
+func (s *Sessions) result(o *session) *Closed {
+	s.gather(o)
+	return &Closed{Key: o.key, Start: o.first, End: o.last + s.gap, Results: s.table.results(int(o.row))}
+}
+
+// close is called with a session that was emitted.
+func (s *Sessions) close(o *session) {
+	if s.held -= o.added; o.restored {
+		s.restored--
+	}
+	if o.added, o.restored = 0, false; s.policy == nil {
+		s.remove(o)
+		return
+	}
+	o.stage = kept
+	s.kept++
+	s.expire(o)
+}
+
+func (s *Sessions) remove(o *session) {
+	heap.Remove(&s.ends, int(o.at))
+	s.gather(o)
+	s.release(o)
+	switch all := s.byKey[o.key]; {
+	case len(all) == 1:
+		delete(s.byKey, o.key)
+	case all[0] == o: // as usual
+		all[0], s.byKey[o.key] = nil, all[1:]
+	default:
+		s.byKey[o.key] = slices.DeleteFunc(all, func(other *session) bool { return other == o })
 	}
 }
 
@@ -300,7 +332,9 @@ func (s *Sessions) begin(name sessionName) *session {
 		s.loading = map[sessionName]*session{}
 	}
 	o := &session{key: name.key, id: name.id, row: s.take(), mark: stored, restored: true}
-	s.restored++
+	if s.restored++; s.policy != nil {
+		o.stage = restoredStage
+	}
 	s.loading[name] = o
 	return o
 }
@@ -329,7 +363,7 @@ func (e *ends) Pop() any {
 
 func (s *Sessions) groupCount() int {
 	if s.spilled != nil {
-		return s.spilled.all.rows + s.spilled.only
+		return s.spilled.all.rows + s.spilled.only - s.kept
 	}
-	return int(s.rows) - len(s.free)
+	return int(s.rows) - len(s.free) - s.kept
 }

@@ -206,6 +206,9 @@ func (b *bolt) Restored() (err error) {
 	if s, is := b.windows.(*Sliding); is && b.policy != nil {
 		s.resumeKept(b.policy)
 	}
+	if s := b.lateSessions; s != nil && b.policy.Restored && !b.policy.Unemitted {
+		s.emittedTo = s.closed
+	}
 	return nil
 }
 

@@ -15,7 +15,7 @@ const sessionBytes = 170
 type spilledSessions struct {
 	*spilled
 	space *spill.Space // the records by key, and the chunks by key and id
-	ends  *spill.Queue // the keys, by the end of their first session
+	ends  *spill.Queue // the keys, by Sessions.firstDue
 	only  int          // number of sessions
 	// earliest is a lower bound for the ends of these sessions, so that Sessions.behind need not read the disk.
 	earliest int64
@@ -41,9 +41,25 @@ func (s *Sessions) items(o *session) int {
 	return s.table.items(int(o.row))
 }
 
-func (s *Sessions) endKey(first *session) []byte {
+// due returns when a session closes, or a kept one is looked at again.
+func (s *Sessions) due(o *session) int64 {
+	if o.stage == kept {
+		return o.end
+	}
+	return o.last + s.gap
+}
+
+func (s *Sessions) firstDue(all []*session) int64 {
+	first := int64(math.MaxInt64)
+	for _, o := range all {
+		first = min(first, s.due(o))
+	}
+	return first
+}
+
+func (s *Sessions) endKey(all []*session) []byte {
 	d := s.spilled
-	d.key = append(spill.AppendInt(d.key[:0], first.last+s.gap), first.key...)
+	d.key = append(spill.AppendInt(d.key[:0], s.firstDue(all)), all[0].key...)
 	return d.key
 }
 
@@ -74,6 +90,10 @@ func (s *Sessions) write(all []*session) bool {
 		d.head.whole(o.id)
 		d.head.whole(o.first)
 		d.head.whole(o.last)
+		if s.policy != nil {
+			d.head.whole(int64(o.stage))
+			d.head.whole(s.due(o))
+		}
 		var err error
 		if chunks[i], err = d.writeRow(s.table, int(o.row), o.chunks); err != nil {
 			return false
@@ -85,8 +105,8 @@ func (s *Sessions) write(all []*session) bool {
 		}
 	}
 	spill.Check(d.space.Set(d.keyOf(all[0].key), d.head.list()))
-	d.ends.Push(s.endKey(all[0]), nil)
-	d.written, d.only, d.earliest = true, d.only+len(all), min(d.earliest, all[0].last+s.gap)
+	d.ends.Push(s.endKey(all), nil)
+	d.written, d.only, d.earliest = true, d.only+len(all), min(d.earliest, s.firstDue(all))
 	return true
 }
 
@@ -104,14 +124,17 @@ func (s *Sessions) of(key string) []*session {
 	key = strings.Clone(key)
 	for len(in.elements) > 0 {
 		o := &session{key: key, id: in.whole(), first: in.whole(), last: in.whole(), row: s.take()}
-		if o.end, o.chunks = o.last+s.gap, d.readRow(s.table, int(o.row), in); s.saving {
+		if o.end = o.last + s.gap; s.policy != nil {
+			o.stage, o.end = sessionStage(in.whole()), in.whole()
+		}
+		if o.chunks = d.readRow(s.table, int(o.row), in); s.saving {
 			o.mark = stored
 		}
 		d.all.items += s.items(o)
 		heap.Push(&s.ends, o)
 		all = append(all, o)
 	}
-	d.ends.Remove(s.endKey(all[0]))
+	d.ends.Remove(s.endKey(all))
 	s.byKey[key], d.only = all, d.only-len(all)
 	return all
 }
@@ -139,7 +162,7 @@ func (s *Sessions) gather(o *session) {
 	}
 }
 
-// eachSpilled is eachOpen for the sessions on disk.
+// eachSpilled is eachOpen for the sessions on disk. Those with early results have no lateness.
 func (s *Sessions) eachSpilled(f func(update)) {
 	d := s.spilled
 	if d == nil {

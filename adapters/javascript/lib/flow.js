@@ -138,7 +138,7 @@ class Flow {
 
   /** @type {(gap: number, options?: object) => Flow} */
   sessionWindow(gap, options) {
-    return this.#after({ op: 'window', options: { gap: gap ?? null, ...known('sessionWindow', options, ['zone', 'early']) } });
+    return this.#after({ op: 'window', options: { gap: gap ?? null, ...known('sessionWindow', options, ['zone', 'early', 'lateness']) } });
   }
 
   /** @type {(tuples: number, options?: object) => Flow} */
@@ -223,10 +223,10 @@ class Flow {
 
   /**
    * @param {Flow} other
-   * @param {{ on: Names, within?: number, table?: boolean, left?: boolean }} options
+   * @param {{ on: Names, within?: number, table?: boolean, left?: boolean, lateness?: number }} options
    */
-  join(other, { on, within, table, left }) {
-    const options = { within: within ?? null, table: Boolean(table), left: Boolean(left) };
+  join(other, { on, within, table, left, lateness }) {
+    const options = { within: within ?? null, table: Boolean(table), left: Boolean(left), lateness };
     return this.#after({ op: 'join', names: [on].flat(), options }, [other]);
   }
 

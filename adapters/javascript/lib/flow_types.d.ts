@@ -45,6 +45,8 @@ type Bound<R> = IsUntyped<R> extends true ? any : R extends { window_start: infe
 type Declared<R> = { [F in keyof R]: unknown extends R[F] ? never : R[F] }[keyof R];
 type WindowFields<R, O> = Record<'window_start' | 'window_end', Bound<R>> & (O extends { early: true | number } ? { final: boolean } : {});
 type Windowed<R, C extends Carried, O> = { key: C['key']; window: WindowFields<R, O>; late: Untyped };
+type Sessions<R, C extends Carried, O> = Windowed<R, C, O> &
+  (O extends { lateness: number } ? { window: { operation: 'insert' | 'delete' } } : {});
 /** The flow of an aggregate that has the fields More. */
 type Aggregated<R, C extends Carried, More> = Flow<
   0 extends 1 & C ? Untyped : With<Picked<R, C['key']> & C['window'], More>,
@@ -91,8 +93,8 @@ export interface FlowWindowOptions {
 
 /** O, if it has only the options of Known. A type parameter would allow others. */
 type Only<O, Known> = O & Record<Exclude<keyof O, keyof Known>, never>;
-type SessionOptions = Omit<FlowWindowOptions, 'offset' | 'lateness'>;
-type CountOptions = SessionOptions & { slide?: number };
+type SessionOptions = Omit<FlowWindowOptions, 'offset'>;
+type CountOptions = Omit<SessionOptions, 'lateness'> & { slide?: number };
 
 export interface JoinOptions<F extends string = string> {
   on: F | F[];
@@ -102,6 +104,8 @@ export interface JoinOptions<F extends string = string> {
   table?: boolean;
   /** Tuples without a partner come too. */
   left?: boolean;
+  /** With within: for how many seconds a late tuple still finds its partners. */
+  lateness?: number;
 }
 
 /** A step of a pattern; see docs/guides/patterns.md. */
@@ -194,7 +198,7 @@ export interface Flow<R = any, C extends Carried = any> {
     options?: Only<O, FlowWindowOptions>,
   ): Flow<R, Windowed<R, C, O>>;
   /** Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. */
-  sessionWindow<const O extends SessionOptions = {}>(gap: number, options?: Only<O, SessionOptions>): Flow<R, Windowed<R, C, O>>;
+  sessionWindow<const O extends SessionOptions = {}>(gap: number, options?: Only<O, SessionOptions>): Flow<R, Sessions<R, C, O>>;
   /** Has the next step aggregate the last so many tuples of a group, after every `slide` tuples. By default windows follow each other. */
   countWindow<const O extends CountOptions = {}>(tuples: number, options?: Only<O, CountOptions>): Flow<R, Windowed<R, C, O>>;
   /** Counts the tuples of each window and group. Without a window, emits each new count of a group. The default name is count. */

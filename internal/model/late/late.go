@@ -37,6 +37,8 @@ type Tuples struct {
 	After string
 	// Advice replaces the advice about the lag of the spout and about Stream; "": it stays.
 	Advice string
+	// Option is what would let the bolt take late tuples; "": nothing.
+	Option string
 
 	n        int
 	observed bool // the stream has a subscriber
@@ -56,7 +58,7 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 		l.metrics.Set("late", l.n)
 	}
 	if !l.observed {
-		out.Lost(&Error{eventtime.CameLate(by), l.After, l.Advice, &values})
+		out.Lost(&Error{eventtime.CameLate(by), l.After, l.Advice, l.Option, &values})
 		return nil
 	}
 	list, err := values()
@@ -69,8 +71,8 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 
 // Error says that a late tuple was lost.
 type Error struct {
-	came, after, advice string
-	values              *func() ([]any, error) // a pointer, so that errors can be compared
+	came, after, advice, option string
+	values                      *func() ([]any, error) // a pointer, so that errors can be compared
 }
 
 // ValuesOf returns the values that Stream would have had for the tuple of an error. It may only be called within Collector.Lost.
@@ -86,5 +88,9 @@ func (e *Error) Error() string {
 
 // Cause returns the message for a bolt to which nobody can subscribe.
 func (e *Error) Cause() string {
-	return fmt.Sprintf("%s after %s: %s", e.came, e.after, cmp.Or(e.advice, "raise "+gstorm.TimeLag+" at its spout by that"))
+	advice := cmp.Or(e.advice, "raise "+gstorm.TimeLag+" at its spout by that")
+	if e.option != "" {
+		advice += ", or use " + e.option
+	}
+	return fmt.Sprintf("%s after %s: %s", e.came, e.after, advice)
 }

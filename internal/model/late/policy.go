@@ -157,10 +157,15 @@ func (p *Policy) Corrections() uint64 {
 	return p.corrections
 }
 
-// Explain has the errors about late tuples name the remedy that fits the policy, which may be nil.
-func (p *Policy) Explain(l *Tuples) {
-	if p.Corrects() {
-		l.After = "the allowed lateness of its window had ended"
-		l.Advice = fmt.Sprintf("--rebuild with --write adds such rows, and a longer %s or option lateness takes further ones", gstorm.TimeLateness)
+// Option is how a flow declares its lateness, for Explain.
+const Option = "the option lateness"
+
+// Explain has the errors about late tuples name the remedy that fits the policy, which may be nil. option is how the bolt declares its lateness.
+func (p *Policy) Explain(l *Tuples, option string) {
+	if !p.Corrects() {
+		l.Option = option
+		return
 	}
+	l.After = "its allowed lateness had ended"
+	l.Advice = fmt.Sprintf("--rebuild with --write adds such rows, and %s or %s takes further ones", option, gstorm.TimeLateness)
 }

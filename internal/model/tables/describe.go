@@ -41,6 +41,9 @@ func (r *revision) describe() string {
 	}
 	allowed, _, _ := r.configOf(r.bolt).Seconds(gstorm.TimeLateness) // validation reports an error
 	text := "correct its results for " + describeDuration(allowed)
+	if r.rows.Window.Appends {
+		text = "are joined for " + describeDuration(allowed)
+	}
 	if r.level == rowkind.WhenLate {
 		text += ", if the run has checkpoints"
 	}

@@ -28,6 +28,9 @@ func (g *graph) revisionOf(c *gstorm.Component) *revision {
 	if r.level == rowkind.Always && c.Implementation.Name == "sql" { // its result updates, which queries and sinks have checked
 		return r
 	}
+	if rows.Window.Appends {
+		return r
+	}
 	r.visit(c, rows.Window.Fixed)
 	if !g.hasEventTime(c, map[string]bool{}) {
 		r.limit(rowkind.AfterEnd, "it goes by processing time")
@@ -66,7 +69,7 @@ func (r *revision) limit(to rowkind.Revision, format string, args ...any) {
 // object reports a consumer that can't take the results of a declared lateness.
 func (r *revision) object(severity gstorm.Severity, c *gstorm.Component, message, hint string) {
 	if r.level == rowkind.Always {
-		message = fmt.Sprintf("bolt %q %s, because the window %q has the option lateness", c.ID, message, r.bolt.ID)
+		message = fmt.Sprintf("bolt %q %s, because %q has the option lateness", c.ID, message, r.bolt.ID)
 		r.problems = append(r.problems, gstorm.Problem{Severity: severity, At: c.At, Message: message, Hint: hint})
 	}
 }
@@ -78,6 +81,9 @@ func (r *revision) visit(from *gstorm.Component, fixed []string) {
 		r.limit(rowkind.Never, "the results of %s go to no sink with a key", from.ID)
 	}
 	for _, s := range subscriptions {
+		if r.rows.Window.Deletes {
+			r.checkDeletes(from, s.to, fixed)
+		}
 		key, isKeyed := SinkKey(s.to)
 		switch _, seen := r.steps[s.to]; {
 		case isKeyed:
@@ -85,12 +91,34 @@ func (r *revision) visit(from *gstorm.Component, fixed []string) {
 		case !isStep(s.to):
 			r.limit(rowkind.Never, "%s does not replace rows by a key", s.to.ID)
 			if aggregates(s.to) {
-				r.object(gstorm.Error, s.to, "would count a corrected window twice", "compute both in one query of SQL, or remove the option")
+				r.object(gstorm.Error, s.to, "would count a corrected result twice", "compute both in one query of SQL, or remove the option")
 			}
 		case !seen:
-			r.steps[s.to] = append([]string{}, fixed...)
+			movesBounds := func(name string) bool { return r.rows.Window.Deletes && slices.Contains(r.rows.Window.Bounds, name) }
+			r.steps[s.to] = slices.DeleteFunc(append([]string{}, fixed...), movesBounds)
 			r.visitStep(s.to, fixed)
 		}
+	}
+}
+
+// checkDeletes reports a consumer that would keep the sessions which a late row has merged or extended.
+func (r *revision) checkDeletes(from, c *gstorm.Component, fixed []string) {
+	const keeps = "would keep sessions that late rows replace"
+	fields := from.Outputs[gstorm.DefaultStream].Fields
+	key, isKeyed := SinkKey(c)
+	switch {
+	case isStep(c) || aggregates(c):
+	case !fields.Contains(rowkind.Operation):
+		r.object(gstorm.Error, c, keeps, "aggregate by expressions, and keep the field operation in all steps")
+	case !isKeyed:
+	case c.Implementation.Options["changes"] != true:
+		r.object(gstorm.Error, c, keeps, "give it the option changes: true")
+	case c.Implementation.Name == "materialize" && fields[len(fields)-1] != rowkind.Operation:
+		r.object(gstorm.Error, c, keeps, "make operation the last field")
+	case !slices.ContainsFunc(key, func(name string) bool {
+		return !slices.Contains(fixed, name) || slices.Contains(r.rows.Window.Bounds, name)
+	}):
+		r.object(gstorm.Error, c, "would delete one session for another", "add window_start to its key")
 	}
 }
 
@@ -101,7 +129,8 @@ func aggregates(c *gstorm.Component) bool {
 
 func (r *revision) visitStep(c *gstorm.Component, fixed []string) {
 	filters := r.outlines[c.ID].Filters && !isFinals(c)
-	if filters || slices.ContainsFunc(c.Fused, func(s gstorm.Step) bool { return s.Op == "filter" || s.Op == "flat_map" }) {
+	filters = filters || slices.ContainsFunc(c.Fused, func(s gstorm.Step) bool { return s.Op == "filter" || s.Op == "flat_map" })
+	if filters && !r.rows.Window.Deletes { // a delete has the whole row, and so passes if its insert has
 		r.limit(rowkind.AfterEnd, "%s filters its results", c.ID)
 		r.object(gstorm.Warning, c, "can drop a corrected result, whose earlier one then stays", "that is harmless if more rows can only make a result pass; otherwise use HAVING in SQL")
 	}

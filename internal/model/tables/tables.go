@@ -78,7 +78,7 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 		if rows.Window != nil {
 			r := g.revisionOf(c)
 			r.apply()
-			rows.Table, problems = rows.Table || r.corrects(), append(problems, r.problems...)
+			rows.Table, problems = rows.Table || r.corrects() && !rows.Window.Appends, append(problems, r.problems...)
 		}
 		if rows.Table {
 			g.markTable(c, rows.Key)

@@ -31,8 +31,11 @@ func millis(micros int64) int64 { return value.Floor(micros, value.Millisecond) 
 // SetLateness implements late.Bolt.
 func (k *keeper) SetLateness(p *late.Policy) {
 	k.policy = p
-	if !k.stage.OrdersByTime() { // such an operator finds a row late first
-		p.Explain(&k.late)
+	const option = "SET '" + latenessOption + "'"
+	if p.Corrects() && !k.stage.OrdersByTime() { // such an operator finds a row late first
+		p.Explain(&k.late, option)
+	} else if k.stage.OffersLateness() {
+		k.late.Option = option
 	}
 }
 

@@ -248,8 +248,15 @@ func (n *Node) openWindows(restored bool) *stats.OpenWindows {
 		}
 	case *Sessions:
 		w.Count = uint64(o.Open.Len())
-		earliest := int64(End)
-		visitIfFew(o.Open, func(e value.Row) { earliest = min(earliest, e[sessionEnd].(int64)) })
+		earliest, open := int64(End), uint64(0)
+		visitIfFew(o.Open, func(e value.Row) {
+			if !isClosed(e) {
+				earliest, open = min(earliest, e[sessionEnd].(int64)), open+1
+			}
+		})
+		if o.Revises { // the table has closed ones too, so the number is unknown if there are many
+			w.Count = open
+		}
 		if earliest < End {
 			first = earliest
 		}
@@ -269,7 +276,7 @@ func (n *Node) openWindows(restored bool) *stats.OpenWindows {
 // firstTime returns the time of the first key of a table, or End.
 func firstTime(t *Table) int64 {
 	if key, row := t.First(""); row != nil {
-		return value.IntAt(key)
+		return min(End, value.IntAt(key))
 	}
 	return End
 }

@@ -143,7 +143,12 @@ func (g *Group) open(c *Context, change Change) (key string, e value.Row) {
 // Apply implements Operator.
 func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 	g.touched.reset()
+	var withdrawn []Change
 	for _, change := range changes {
+		if change.Sign < 0 && g.Revisable {
+			withdrawn = g.withdraw(c, withdrawn, change.Row)
+			continue
+		}
 		key, e := g.open(c, change)
 		if e == nil {
 			continue
@@ -157,6 +162,9 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 		}
 		g.Groups.Store.Assign(&e[groupRows], box.Boxed(&g.Groups.Store.Ints, e[groupRows].(int64)+int64(change.Sign)))
 		g.change(e[groupAccumulators].([]any), key, change, arrival, g.Groups.Store)
+	}
+	if g.Windowed {
+		return withdrawn
 	}
 	result := c.room(2 * len(g.touched.keys))
 	for i, key := range g.touched.keys {

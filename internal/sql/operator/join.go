@@ -3,6 +3,7 @@ package operator
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
@@ -107,6 +108,8 @@ type Bounds struct {
 	Windows bool
 	// Ends has the side and key of each row by the last time of a partner.
 	Ends *Table
+	// Revises is set if rows are kept for the allowed lateness. A late partner then retracts a row that was emitted with nulls.
+	Revises bool
 }
 
 // reach returns the times that the partners of a row can have.
@@ -217,7 +220,7 @@ func (j *Join) addBounded(c *Context, result []Change, side int, key string, row
 	if b.Windows {
 		early = 1
 	}
-	if b.Clock.Late(c, j, at-early) {
+	if j.isLate(c, at-early) {
 		return result
 	}
 	from, to := b.reach(side, at)
@@ -255,6 +258,11 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 		}
 		if !j.Outer[1-side] && (!j.Semi || side == 0) {
 			return true // nothing depends on the number of its partners
+		}
+		if before == padded {
+			if before = 0; j.Bounds.Revises {
+				result = slices.Insert(result, len(result)-int(count), j.alone(nil, 1-side, row, false, -count)...) // first, because the pair may have its key in the sink
+			}
 		}
 		after := before + int64(change.Sign)
 		changed = append(changed, keyed.Entry{Key: e.Key, Row: value.Row{count, row, after}})
@@ -294,10 +302,14 @@ func (j *Join) Advance(c *Context, emit Emit) {
 		j.TTL.expire(c, j.Rows[:]...)
 		return
 	}
-	if c.Watermark >= End && j.Outer == [2]bool{} {
+	if c.Watermark >= End && j.Outer == [2]bool{} && !j.corrects(c) {
 		return // a later run may have partners
 	}
-	j.Bounds.Ends.Due(j.Bounds.Clock.Reached(c)-1, func(_ int64, rest string, _ value.Row) {
+	j.Bounds.Ends.Due(j.Bounds.Clock.Reached(c)-1, func(end int64, rest string, _ value.Row) {
+		if j.corrects(c) {
+			j.keep(end, rest, emit)
+			return
+		}
 		side, key := int(rest[0]-'0'), rest[1:]
 		e := j.Rows[side].PutEntry(key, nil)
 		if j.Outer[side] && e.Value()[joinPartners] == int64(0) {

@@ -21,18 +21,25 @@ type Lateness interface {
 // WindowsBefore returns the Windows that make the windows of an input, with only Filter, Project and Expand between
 // them; nil: there is none.
 func WindowsBefore(input *Node) *Windows {
-	for ; len(input.Inputs) == 1; input = input.Inputs[0] {
-		switch o := input.Operator.(type) {
-		case *Windows:
-			return o
-		case *Panes:
-			return o.Windows
-		case *Filter, *Project, *Expand:
-		default:
-			return nil
-		}
+	switch o := beforeSteps(input).Operator.(type) {
+	case *Windows:
+		return o
+	case *Panes:
+		return o.Windows
 	}
 	return nil
+}
+
+// beforeSteps returns the first node from n down that is no Filter, Project or Expand, or else the leaf.
+func beforeSteps(n *Node) *Node {
+	for ; len(n.Inputs) == 1; n = n.Inputs[0] {
+		switch n.Operator.(type) {
+		case *Filter, *Project, *Expand:
+		default:
+			return n
+		}
+	}
+	return n
 }
 
 // prepareRevisions makes the tables of closed groups. They come last, because format 1 numbers the tables.
@@ -42,7 +49,9 @@ func (f *Flow) prepareRevisions() {
 			g.closed = f.store.NewTable()
 			g.closed.Packs = true
 			g.closed.SetGap(g.gap())
-			WindowsBefore(n.Inputs[0]).revised = g
+			if windows := WindowsBefore(n.Inputs[0]); windows != nil {
+				windows.revised = g
+			}
 			f.revisable = append(f.revisable, g)
 		}
 	}
@@ -138,10 +147,19 @@ func (g *Group) replacing(c *Context, e value.Row, changes []Change) []Change {
 	return append(c.room(2), Change{c.copyOf(old), -1}, changes[0])
 }
 
-// Expire deletes the closed groups up to the floor, and raises the floor towards a watermark while there are too many. It is called after
+// Expire deletes the closed groups, sessions and rows of joins up to the floor, and raises the floor towards a watermark while there are too many. It is called after
 // an Advance to that watermark, unless the flow is Behind.
 func (f *Flow) Expire(watermark int64) {
 	c := f.context
+	floor := watermark
+	if c.keeps {
+		floor = min(floor, c.lateness.Floor())
+	}
+	for _, n := range f.nodes {
+		if o, keeps := n.Operator.(interface{ expire(floor int64) }); keeps {
+			o.expire(floor)
+		}
+	}
 	for _, g := range f.revisable {
 		for key, e := g.closed.First(""); e != nil; key, e = g.closed.Next("", key) {
 			end := value.IntAt(key) + g.Clock.Delay
@@ -162,8 +180,8 @@ func (f *Flow) Expire(watermark int64) {
 func (f *Flow) hasCorrections() bool {
 	for _, n := range f.nodes {
 		switch n.Operator.(type) {
-		case *Group, *Panes:
-			if t, clock, _ := n.dueTable(); t != nil && !clock.Processing && firstTime(t) <= clock.Reached(f.context) {
+		case *Group, *Panes, *Sessions, *Join:
+			if t, clock, after := n.dueTable(); t != nil && !clock.Processing && firstTime(t) <= clock.Reached(f.context)-after {
 				return true
 			}
 		}

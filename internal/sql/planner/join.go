@@ -97,6 +97,7 @@ func (p *planner) join(left, right *relation, at int, on []*term, outer [2]bool,
 				}
 			}
 		}
+		p.reviseJoin(step, r)
 	} else if left.key != nil && right.key != nil && (outer == [2]bool{} || !outer[1] && len(right.key) == 0) {
 		r.key = append(append([]*column{}, left.key...), right.key...)
 	}

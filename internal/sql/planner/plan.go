@@ -32,7 +32,7 @@ type Catalog struct {
 	Functions map[string]*syntax.Function
 	// TTL is after how many microseconds without a change the state of a key is dropped, where it would grow for ever; 0: never.
 	TTL int64
-	// Lateness is the declared allowed lateness of windows, in microseconds. Their results then update.
+	// Lateness is the declared allowed lateness of windows and interval joins, in microseconds. Their results then update, but for those of inner joins.
 	Lateness int64
 	// Metered gives plans an operator.Budget, which also covers their constants while they are made.
 	Metered bool
@@ -64,7 +64,7 @@ type Plan struct {
 	Time TimeColumn
 	// Unbounded describes the operators whose state grows for ever.
 	Unbounded []syntax.Name
-	// Lateness is Catalog.Lateness, if the plan has a window that it applies to.
+	// Lateness is Catalog.Lateness, if the plan has an operator that it applies to.
 	Lateness int64
 	// Ticks is set if it depends on processing time.
 	Ticks bool
@@ -318,7 +318,7 @@ func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
 		key = append(key, p.resolve(&scope{bindings: r.scope}, []syntax.Name{name}).column)
 	}
 	p.overwrites = r.key == nil || !containsAll(key, r.key)
-	if p.Lateness > 0 && identifies(key, r.node) { // one bound identifies a window; other plans stay as they were stored
+	if p.Lateness > 0 && identifies(withRevisedWindows(key, r.node), r.node) { // one bound identifies a window; other plans stay as they were stored
 		p.overwrites = false
 	}
 	if r.updating && p.overwrites {

@@ -176,11 +176,89 @@ func needsWatermark(time *term, r *relation, what string) {
 
 // revise decides whether a windowed group of a relation can be emitted again. next is its result.
 func (p *planner) revise(step *operator.Group, r, next *relation) {
-	step.Revisable = !step.Clock.Processing && operator.WindowsBefore(r.node) != nil
-	if step.Revisable && p.catalog.Lateness > 0 {
-		step.Replaces, p.Lateness = true, p.catalog.Lateness
-		next.updating, next.times, next.delay = true, nil, 0
+	sessions := soleSessions(r.node, next.key)
+	step.Revisable = !step.Clock.Processing && (sessions != nil || operator.WindowsBefore(r.node) != nil)
+	if !step.Revisable || p.catalog.Lateness == 0 {
+		return
 	}
+	step.Replaces, p.Lateness = true, p.catalog.Lateness
+	next.updating, next.times, next.delay = true, nil, 0
+	if sessions != nil {
+		sessions.Revises = true
+	}
+}
+
+// soleSessions returns the sessions of a group's input, if no two of them can share a group with some key; otherwise nil.
+func soleSessions(input *operator.Node, key []*column) *operator.Sessions {
+	n := operator.SessionsBefore(input)
+	if n == nil {
+		return nil
+	}
+	sessions := n.Operator.(*operator.Sessions)
+	if !containsAll(key, columnsAt(n.Inputs[0], sessions.Partition)) {
+		return nil
+	}
+	return sessions
+}
+
+// reviseJoin gives an interval join the declared lateness. r is its result.
+func (p *planner) reviseJoin(step *operator.Join, r *relation) {
+	if p.catalog.Lateness == 0 || step.Bounds.Clock.Processing {
+		return
+	}
+	step.Bounds.Revises, p.Lateness = true, p.catalog.Lateness
+	if step.Outer != [2]bool{} {
+		r.updating, r.times, r.delay = true, nil, 0
+	}
+}
+
+// revises reports whether an operator of the stage has the declared lateness.
+func (s *Stage) revises() (revises bool) {
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		switch o := n.Operator.(type) {
+		case *operator.Group:
+			revises = revises || o.Replaces
+		case *operator.Join:
+			revises = revises || o.Bounds != nil && o.Bounds.Revises
+		}
+	})
+	return revises
+}
+
+// OffersLateness reports whether Catalog.Lateness is not set, and would apply to an operator of the stage.
+func (s *Stage) OffersLateness() (offers bool) {
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		group, _ := n.Operator.(*operator.Group)
+		join, _ := n.Operator.(*operator.Join)
+		offers = offers || group != nil && group.Revisable || join != nil && join.Bounds != nil
+	})
+	return offers && s.plan.Lateness == 0
+}
+
+// withRevisedWindows is withWindows for sessions, and for casts of bounds.
+func withRevisedWindows(columns []*column, n *operator.Node) []*column {
+	walk(n, 0, func(n *operator.Node, _ int) {
+		var step int64
+		switch o := n.Operator.(type) {
+		case *operator.Sessions:
+			if !o.Revises { // its partition is in the key of its group otherwise
+				return
+			}
+		case *operator.Windows, *operator.Panes:
+			windows := operator.WindowsBefore(n)
+			if step = windows.Step; windows.Cumulative {
+				return
+			}
+		default:
+			return
+		}
+		layout := notesOf(n).layout
+		window := layout[len(layout)-len(windowNames):]
+		if slices.ContainsFunc(columns, func(c *column) bool { return identifiesWindow(&term{column: c}, window, step) }) {
+			columns = slices.Concat(columns, window)
+		}
+	})
+	return columns
 }
 
 // windowedNodes returns the nodes that hold rows until their window of event time closes, the last one first.
@@ -210,10 +288,12 @@ func (s *Stage) Filters() bool {
 func (s *Stage) OrdersByTime() (orders bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		switch o := n.Operator.(type) {
-		case *operator.Sorter, *operator.Sessions:
+		case *operator.Sorter:
 			orders = true
+		case *operator.Sessions:
+			orders = orders || !o.Revises
 		case *operator.Join:
-			orders = orders || o.Bounds != nil
+			orders = orders || o.Bounds != nil && !o.Bounds.Revises
 		case *operator.Lookup:
 			orders = orders || o.Versioned
 		}
@@ -223,6 +303,9 @@ func (s *Stage) OrdersByTime() (orders bool) {
 
 // Window describes the results of the stage's windows; nil: it has none of event time.
 func (s *Stage) Window() *rowkind.Window {
+	if s.revises() {
+		return &rowkind.Window{Most: rowkind.Always, Ordered: s.OrdersByTime(), Appends: !s.plan.Updating}
+	}
 	nodes := s.windowedNodes()
 	if nodes == nil {
 		return nil
@@ -233,18 +316,17 @@ func (s *Stage) Window() *rowkind.Window {
 		last = last.Inputs[0]
 	}
 	group, _ := nodes[0].Operator.(*operator.Group)
-	replaces := func(n *operator.Node) bool { g, is := n.Operator.(*operator.Group); return is && g.Replaces }
 	switch {
-	case slices.ContainsFunc(nodes, replaces):
-		w.Most = rowkind.Always
 	case len(nodes) > 1 || last != nodes[0]:
 		w.Obstacle = "a step with state or a UNION follows its windows"
 	case group == nil || !group.Revisable:
-		w.Obstacle = "it is no aggregate of TUMBLE, HOP or CUMULATE"
+		w.Obstacle = "it is no aggregate of TUMBLE, HOP or CUMULATE, or of SESSION by its partition"
+	case operator.SessionsBefore(last.Inputs[0]) != nil:
+		w.Obstacle = "it has sessions"
 	case s.Call != nil:
 		w.Most, w.Obstacle = rowkind.AfterEnd, "a function follows its windows"
-	case s.Filters():
-		w.Most, w.Obstacle = rowkind.AfterEnd, "a condition follows its windows"
+	case s.mayDropCorrection(last, group):
+		w.Most, w.Obstacle = rowkind.AfterEnd, "a further row could make a result fail the condition after its windows"
 	case slices.ContainsFunc(notesOf(last).layout[len(group.Key):], keepsRows):
 		w.Most, w.Obstacle = rowkind.AfterEnd, "it keeps the values of all rows"
 	default:
@@ -258,17 +340,60 @@ func keepsRows(aggregate *column) bool {
 	return slices.Contains([]string{"ARRAY_AGG", "STRING_AGG", "LISTAGG", "LIST", "GROUP_CONCAT", "JSON_ARRAYAGG"}, aggregate.definition.op)
 }
 
+// isFixed reports whether a term follows from the key of a group.
+func isFixed(t *term, key []*column) bool {
+	return !t.has(func(t *term) bool {
+		if c := t.column; c != nil {
+			return !slices.Contains(key, c) && (c.definition == nil || !isFixed(c.definition, key))
+		}
+		return t.aggregate != nil || t.volatile
+	})
+}
+
+// mayDropCorrection reports whether the steps after the node of a group can drop a result that they have passed with fewer rows.
+func (s *Stage) mayDropCorrection(grouped *operator.Node, group *operator.Group) bool {
+	key := notesOf(grouped).layout[:len(group.Key)]
+	mayFail := func(t *term) bool { return !staysTrue(t, key) }
+	for n := s.Root; n != grouped; n = n.Inputs[0] {
+		switch n.Operator.(type) {
+		case *operator.Expand, operator.Pass:
+			return true
+		case *operator.Filter:
+			if clauses := notesOf(n).clauses; len(clauses) != 1 || slices.ContainsFunc(clauses[0].terms, mayFail) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// staysTrue reports whether a condition that holds for a group is known to hold with more rows, as count(*) > 3 does.
+func staysTrue(t *term, key []*column) bool {
+	if isFixed(t, key) {
+		return true
+	}
+	if len(t.args) != 2 || !isFixed(t.args[1], key) || t.args[0].column == nil {
+		return false
+	}
+	call := t.args[0].column.definition
+	if call == nil || call.aggregate == nil {
+		return false
+	}
+	switch t.op {
+	case ">", ">=":
+		return call.op == "COUNT" || call.op == "MAX"
+	case "<", "<=":
+		return call.op == "MIN"
+	}
+	return false
+}
+
 // fixedColumns returns rowkind.Window.Bounds and Fixed for the node of a Revisable group.
 func (p *Plan) fixedColumns(n *operator.Node, group *operator.Group) (bounds, fixed []string) {
 	key, windows := notesOf(n).layout[:len(group.Key)], operator.WindowsBefore(n.Inputs[0])
 	identifying := withWindows([]*column{notesOf(n.Inputs[0]).layout[group.Window]}, n)
-	var isFixed func(c *column) bool
-	isFixed = func(c *column) bool {
-		varies := func(t *term) bool { return t.aggregate != nil || t.volatile || t.column != nil && !isFixed(t.column) }
-		return slices.Contains(key, c) || c.definition != nil && !c.definition.has(varies)
-	}
 	for i, c := range p.result {
-		if !isFixed(c) {
+		if !isFixed(&term{column: c}, key) {
 			continue
 		}
 		fixed = append(fixed, p.Columns[i].Name)

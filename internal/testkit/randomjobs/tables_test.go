@@ -38,7 +38,8 @@ type tableJob struct {
 }
 
 var tableJobs = []func(*tableJob, *rand.Rand){
-	(*tableJob).flow, (*tableJob).flow, (*tableJob).flow, (*tableJob).query, (*tableJob).query, (*tableJob).queryWithOption, (*tableJob).orderedQuery,
+	(*tableJob).flow, (*tableJob).flow, (*tableJob).flow, (*tableJob).query, (*tableJob).queryWithCondition, (*tableJob).queryWithOption, (*tableJob).orderedQuery,
+	(*tableJob).sessionFlow, (*tableJob).sessionQuery, (*tableJob).joinFlow, (*tableJob).joinQuery,
 }
 
 const viewAggregates = "count(*) AS n, sum(id) AS ids, max(v) AS most"
@@ -118,6 +119,17 @@ func (j *tableJob) queryWithOption(r *rand.Rand) {
 		"SELECT w.n AS k, window_end, count(*) AS n, sum(ids) AS ids, max(most) AS most FROM (?) w GROUP BY w.n, window_end",
 		"SELECT 1 AS k, window_end, n, ids, most FROM (?) w QUALIFY row_number() OVER (PARTITION BY window_end ORDER BY ids DESC, w.k) = 1")
 	j.Form, j.oracle = strings.Replace(then, "?", j.Form, 1), strings.Replace(then, "?", j.oracle, 1)
+	j.inSQLWithOption(r)
+}
+
+// queryWithCondition has the default lateness, because no result is taken back.
+func (j *tableJob) queryWithCondition(r *rand.Rand) {
+	j.query(r)
+	having := " HAVING " + pick(r, "count(*) > 1", "max(v) >= 3 AND k <> 'bob'", "min(v) < 5")
+	j.Form, j.oracle = j.Form+having, j.oracle+having
+}
+
+func (j *tableJob) inSQLWithOption(r *rand.Rand) {
 	j.Lateness = pick[int64](r, 20_000, day)
 	j.inSQL(fmt.Sprintf("SET 'table.exec.emit.allow-lateness' = '%d s';", seconds(j.Lateness)))
 }
@@ -198,7 +210,8 @@ func (r *runner) stored() (rows []string, letters map[int]string) {
 			r.must(json.Unmarshal(l.Values, &values))
 			id := values[0]
 			if i := slices.Index(l.Fields, "tuple"); i >= 0 {
-				id = values[i].(map[string]any)["id"]
+				tuple := values[i].(map[string]any)
+				id = cmp.Or(tuple["id"], tuple["other"])
 			}
 			letters[int(id.(float64))] = text(l.Cause)
 		} else if c.Component == "result" && c.Value[0] == '[' {

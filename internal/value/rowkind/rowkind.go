@@ -10,7 +10,7 @@ type Outline struct {
 	Key []string
 	// Filters says of a bolt without state that the number of its results for a row depends on the row's values.
 	Filters bool
-	// Window is nil unless the rows derive from windows of event time in this bolt.
+	// Window is nil unless the rows derive from windows of event time in this bolt, or from a join with allowed lateness.
 	Window *Window
 }
 
@@ -26,6 +26,10 @@ type Window struct {
 	Obstacle string
 	// Ordered says that another operator of the bolt leaves out the rows before the watermark.
 	Ordered bool
+	// Appends says that late rows only add results, as in an inner join.
+	Appends bool
+	// Deletes says that the results are changes, whose last field is Operation.
+	Deletes bool
 }
 
 // Revision says when a bolt emits the result of a window again. It is the value of gstorm.TimeRevises.
@@ -41,3 +45,6 @@ const (
 
 // MessageKey is the field in which a query passes the columns of its Outline.Key to a broker.
 const MessageKey = "message key"
+
+// Operation is the field of a change that says whether it is an insert or a delete.
+const Operation = "operation"

@@ -131,10 +131,11 @@ class Flow:
         """Has the next step aggregate the tuples of each "week", "month", "quarter" or "year". See tumbling_window."""
         return self._window(calendar=unit, zone=zone, offset=offset, early=early, lateness=lateness)
 
-    def session_window(self, gap: Duration, *, zone: str | tzinfo | None = None, early: bool | Duration = False) -> Flow:
+    def session_window(self, gap: Duration, *, zone: str | tzinfo | None = None, early: bool | Duration = False,
+                       lateness: Duration | None = None) -> Flow:
         """Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. See
         tumbling_window."""
-        return self._window(gap=gap, zone=zone, early=early)
+        return self._window(gap=gap, zone=zone, early=early, lateness=lateness)
 
     def count_window(self, n: int, slide: int | None = None, *, zone: str | tzinfo | None = None,
                      early: bool | Duration = False) -> Flow:
@@ -213,12 +214,12 @@ class Flow:
         return self._after("return")
 
     def join(self, other: Flow, on: str | list[str], within: Duration | None = None, table: bool = False,
-             left: bool = False) -> Flow:
+             left: bool = False, *, lateness: Duration | None = None) -> Flow:
         """Joins tuples with equal values of the fields `on`. within: by how many seconds their times may differ. table: instead,
         whether the other flow is a table, of which each tuple is joined with the latest row. left: whether tuples without a
-        partner come too."""
+        partner come too. lateness: for how many seconds a late tuple still finds its partners."""
         keys = [on] if isinstance(on, str) else list(on)
-        return self._after("join", keys, [other], within=within, table=bool(table), left=bool(left))
+        return self._after("join", keys, [other], within=within, table=bool(table), left=bool(left), lateness=lateness)
 
     def to(self, component: type[Component] | Spec) -> Flow:
         """Sends the tuples to a bolt: its class, or what its spec() returns, also Builtin.spec(...). Returns the flow of what it

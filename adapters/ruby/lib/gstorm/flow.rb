@@ -117,7 +117,9 @@ module Gstorm
 
     # Has the next step aggregate each session of a group, which ends when the group has had no tuple for `gap` seconds. See
     # tumbling_window.
-    def session_window(gap, zone: nil, early: nil) = after(:window, [], { gap: gap, zone: zone, early: early })
+    def session_window(gap, zone: nil, early: nil, lateness: nil)
+      after(:window, [], { gap: gap, zone: zone, early: early, lateness: lateness })
+    end
 
     # Has the next step aggregate the last so many tuples of a group, after every `slide` tuples; by default the windows follow each
     # other. See tumbling_window.
@@ -189,8 +191,9 @@ module Gstorm
 
     # Joins tuples with equal values of the fields `on`. within: by how many seconds their times may differ. table: instead, whether the
     # other flow is a table, of which each tuple is joined with the latest row. left: whether tuples without a partner come too.
-    def join(other, on:, within: nil, table: false, left: false)
-      after(:join, [on], { within: within, table: (true if table), left: (true if left) }, others: [other])
+    # lateness: for how many seconds a late tuple still finds its partners.
+    def join(other, on:, within: nil, table: false, left: false, lateness: nil)
+      after(:join, [on], { within: within, table: (true if table), left: (true if left), lateness: lateness }, others: [other])
     end
 
     # Sends the tuples to a bolt: to Report, parallelism: 2; to Builtin["log"]. Options and block are those of bolt. Returns the flow of
