@@ -1,71 +1,74 @@
 package file
 
 import (
-	"maps"
+	"context"
+	"io"
+	"math"
 	"os"
 	"slices"
+	"strings"
 
-	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
-	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 )
 
-// mostSampled is in how many files the decimal sign is searched for.
+// mostSampled is in how many files the usual decimal sign is searched for.
 const mostSampled = 100
 
-// withDecimal returns the options with which the spout csv reads the fields that are declared as numbers, if those of its files have
-// commas. Otherwise it returns nil, and bolts convert the cells. A table of SQL follows the same rule.
-func withDecimal(v catalog.Values, limits line.Limits) catalog.Values {
-	types := typed.InOption(v[gstorm.TypesOption])
-	converted := slices.Concat(v.Texts("numbers"), v.Texts("guess"), v.Texts("dates"))
-	numbers, declared := slices.Clone(v.Texts("numbers")), false
-	for _, field := range v.Texts("fields") {
-		if t, err := typed.Parse(types[field]); err != nil || !t.Kind.Numeric() {
-			continue
-		}
-		if declared = true; !slices.Contains(converted, field) {
-			numbers = append(numbers, field)
-		}
-	}
-	if !declared || v.Has("decimal") {
-		return nil
+// withUsualDecimal returns the limits of the first file whose numbers have commas. They apply to files like it that show no decimal sign.
+func withUsualDecimal(patterns []string, l line.Limits) line.Limits {
+	if !l.InfersDecimal() {
+		return l
 	}
 	var names []string
-	for _, pattern := range v.Texts("path") {
+	for _, pattern := range patterns {
 		found, _ := matches(pattern) // the spout reports it
 		names = append(names, found...)
 	}
 	slices.Sort(names)
 	for _, name := range names[:min(len(names), mostSampled)] {
-		sign, commas := decimalOf(name, limits)
-		if sign == "" {
-			continue
+		if usual, commas := limitsOfPath(name, l); commas {
+			return usual
 		}
-		if !commas {
-			return nil
-		}
-		v = maps.Clone(v)
-		v["decimal"], v["numbers"] = sign, numbers
-		return v
 	}
-	return nil
+	return l
 }
 
-// decimalOf is line.Limits.Decimal for a file. Errors are reported when the file is read.
-func decimalOf(name string, limits line.Limits) (sign string, commas bool) {
+// limitsOfPath is line.Limits.ForTable for a path. Errors are reported when the file is read.
+func limitsOfPath(name string, l line.Limits) (_ line.Limits, commas bool) {
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
-		return "", false
+		return l, false
 	}
 	file, err := os.Open(name)
 	if err != nil {
-		return "", false
+		return l, false
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	text, _, err := codec.Decompress(file)
-	if err != nil {
-		return "", false
+	return limitsOfFile(file, l)
+}
+
+// limitsOfFile is limitsOfPath for a regular file that is open.
+func limitsOfFile(file io.ReaderAt, l line.Limits) (_ line.Limits, commas bool) {
+	if !l.InfersDecimal() {
+		return l, false
 	}
-	return limits.Decimal(text)
+	text, _, err := codec.Decompress(io.NewSectionReader(file, 0, math.MaxInt64))
+	if err != nil {
+		return l, false
+	}
+	return l.ForTable(text)
+}
+
+// DecodeAgain is line.Spout.DecodeAgain with the decimal sign of the record's file, or else with that which the record shows.
+func (s *spout) DecodeAgain(ctx context.Context, r badrecord.Record) ([][]any, error) {
+	source, has := s.source.(interface{ Limits() line.Limits })
+	if !has || !source.Limits().InfersDecimal() {
+		return s.Spout.DecodeAgain(ctx, r)
+	}
+	l, commas := limitsOfPath(r.File, source.Limits())
+	if !commas {
+		l, _ = l.ForTable(strings.NewReader(r.Header + "\n" + r.Data))
+	}
+	return l.DecodeAgain(r, s.shape)
 }

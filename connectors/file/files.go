@@ -147,6 +147,9 @@ func (f *files) Next(context.Context) (line.Line, error) {
 		if !errors.Is(err, io.EOF) {
 			return l, err
 		}
+		if f.now.hasNewDamage() {
+			return f.now.damagedRest(), nil
+		}
 		if err := f.end(); err != nil {
 			return line.Line{}, err
 		}
@@ -230,7 +233,9 @@ func (f *files) end() error {
 	if err != nil {
 		return err
 	}
-	f.now.ended = info.Size()
+	if f.now.damage == nil {
+		f.now.ended = info.Size()
+	}
 	f.order.End()
 	return f.leave()
 }

@@ -131,7 +131,10 @@ func (s *followedFile) next() (line.Line, error) {
 		s.lose()
 		return line.Line{}, io.EOF
 	}
-	s.caughtUp = s.caughtUp || t.dry
+	if t.dry && !s.caughtUp { // a run that only catches up may not poll again
+		s.caughtUp = true
+		s.noteEnd()
+	}
 	t.asleep = t.dry && t.file.Released() && t.left.IsZero() && !t.awaitsFinish()
 	if !errors.Is(err, io.EOF) || t.left.IsZero() || t.content.truncated || time.Since(t.left) <= lingering {
 		return l, err

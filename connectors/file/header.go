@@ -2,6 +2,7 @@ package file
 
 import (
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/connectors/line"
@@ -19,10 +20,13 @@ type headerWait struct {
 // headed is the line.Cutter of a table.
 type headed interface{ WrongHeader() (line.Line, bool) }
 
-// wrongHeader returns the row of a table that should have been its header, or nil. t may be nil.
+// wrongHeader returns the row of a table that should have been its header, or the damage before its first record, or nil. t may be nil.
 func wrongHeader(t *tail) *line.Line {
 	if t == nil {
 		return nil
+	}
+	if t.hasNewDamage() {
+		return new(t.damagedRest())
 	}
 	if table, isTable := t.Cutter.(headed); isTable {
 		if row, wrong := table.WrongHeader(); wrong {
@@ -53,4 +57,14 @@ func (f *followed) reportHeaders() {
 		waits[idOf(e.info)] = wait
 	}
 	f.headers = waits
+}
+
+// owesLosses reports whether a file is known to be bad, and Next has not returned that yet.
+func (f *followed) owesLosses() bool {
+	for _, wait := range f.headers {
+		if !wait.reported {
+			return true
+		}
+	}
+	return len(f.losses) > 0 || slices.ContainsFunc(f.files, func(s *followedFile) bool { return s.tail.hasNewDamage() })
 }

@@ -22,7 +22,7 @@ func following() []catalog.Option {
 		{Name: "follow", Type: catalog.Truth, Default: false, Doc: "never finish: also read lines that are added later, new files that match the patterns, and files that replace rotated or truncated ones"},
 		{Name: "start", Type: catalog.Text, Default: "beginning", Choices: []string{"beginning", "end"}, Doc: "with `follow`: read existing files from their `beginning`, or only what is added at their `end`"},
 		{Name: "poll", Type: catalog.Seconds, Default: 0.25, Doc: "with `follow`: interval at which the files are checked; this works on every file system"},
-		{Name: "finished_after", Type: catalog.Seconds, Doc: "with `follow`: a file that has not changed for so long is complete, so its last line needs no line break. Set it for uploads and exports, and not for logs, whose writers can pause within a line"},
+		{Name: "finished_after", Type: catalog.Seconds, Doc: "with `follow`: a file that has not changed for so long is complete, so its last line needs no line break, and it can be archived. Set it for uploads and exports, and not for logs, whose writers can pause within a line"},
 	}
 }
 

@@ -156,7 +156,7 @@ func (s followingSpout) Loaded() bool {
 		}
 		return t.packed || t.behind.End <= t.info.Size() // it may grow faster than it is read
 	}
-	knowsAllFiles := f.task != nil && !f.awaits
+	knowsAllFiles := f.task != nil && !f.awaits && !f.owesLosses()
 	f.loaded = f.loaded || knowsAllFiles && !slices.ContainsFunc(f.files, loading)
 	return f.loaded
 }
@@ -249,7 +249,7 @@ func (t *tail) resume(p place, l line.Limits) error {
 	}
 	first, err := t.read()
 	if err == nil && first.End < p.Offset && p.Offset <= info.Size() && t.plain(l) {
-		return t.jump(p, l)
+		return t.jump(p)
 	}
 	for err == nil && t.behind.End < p.Offset {
 		_, err = t.read()
@@ -275,7 +275,7 @@ func (t *tail) plain(l line.Limits) bool {
 
 // jump goes on at a place without reading all that is before it. Only the first line is read again, because it may be the header of a table, or
 // begin a list. To the Cutter, the place then follows the first line.
-func (t *tail) jump(p place, l line.Limits) error {
+func (t *tail) jump(p place) error {
 	var rest io.ReadSeeker = t.file
 	if t.content != nil {
 		rest = t.content
@@ -285,7 +285,7 @@ func (t *tail) jump(p place, l line.Limits) error {
 	}
 	first := t.reached()
 	end := max(0, t.until-(p.Offset-first.Offset))
-	t.Cutter = line.CutPrefix(t.name, &spliced{io.NewSectionReader(t.file, 0, first.Offset), rest}, l, end)
+	t.Cutter = line.CutPrefix(t.name, &spliced{io.NewSectionReader(t.file, 0, first.Offset), rest}, t.limits, end)
 	if _, err := t.read(); err != nil {
 		return err
 	}

@@ -148,10 +148,10 @@ func (f *followed) check(s *followedFile) error {
 		f.task.Logger.Info("a followed file was renamed or removed", slog.String("file", t.name))
 		t.left = time.Now()
 	}
-	isRead := info.Size() == t.content.offset && !t.isUnfinished()
-	if t.dry && (t.packed || isRead && time.Since(info.ModTime()) > lingering) {
-		t.ended = info.Size()
+	if t.hasNewDamage() && time.Since(s.modified).Abs() >= headerPatience {
+		f.losses = append(f.losses, t.damagedRest())
 	}
+	s.noteEnd()
 	return nil
 }
 
@@ -174,7 +174,7 @@ func (f *followed) begin(e *entry, first start) error {
 	}
 	f.files, f.turn = append(f.files, s), len(f.files) // older files have the next turns
 	if first.atEnd && s.tail != nil {
-		return s.tail.skipAll(f.counted)
+		return s.tail.skipAll()
 	}
 	return nil
 }
@@ -244,7 +244,7 @@ func (f *followed) forget(resumes bool) error {
 		case s.Finished || s.Size > 0:
 		case resumes || f.task.Commits:
 			if err := s.gap(f.task, s.Name, s.fate(resumes)); err != nil {
-				return err
+				return fmt.Errorf("%w; a file can be archived once a run has found it unchanged for finished_after, by default a minute", err)
 			}
 		default:
 			f.opened++

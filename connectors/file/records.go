@@ -54,19 +54,14 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 	d.Make = func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 		text, wrong := line.NewLimits(v)
 		limits, mistakes := limitsOf(text, v)
-		from, err := readFiles(v, limits)
+		_, err := readFiles(v, limits)
 		by, outline := shape(v)
 		changes, ofChanges, invalid := codec.ChangeLines(v)
 		if changes != nil {
 			by, outline = changes, ofChanges
 		}
 		sampled := sync.OnceValue(func() func() source { // files are only read where the spout runs
-			inferred := withDecimal(v, limits)
-			if inferred == nil {
-				return from
-			}
-			limits, _ := limitsOf(text, inferred) // mistakes in the options are reported below
-			from, _ := readFiles(inferred, limits)
+			from, _ := readFiles(v, withUsualDecimal(v.Texts("path"), limits)) // mistakes are reported below
 			return from
 		})
 		spout := func() gstorm.Spout { return newSpout(sampled()(), by) }

@@ -238,15 +238,6 @@ func TestRegularExpressionsThatCannotWork(t *testing.T) {
 	}
 }
 
-func TestTruncatedGzipIsAnError(t *testing.T) {
-	whole := gzipped(t, strings.Repeat("line\n", 10_000))
-	path := write(t, t.TempDir(), "a.gz", whole[:len(whole)-20])
-	_, err := emitted(t, build(t, gstorm.SpoutKind, "lines", map[string]any{"path": path}).NewSpout())
-	if err == nil || !strings.Contains(err.Error(), path) || !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("got %v", err)
-	}
-}
-
 func TestLinesThatAreNoUTF8AreCounted(t *testing.T) {
 	path := write(t, t.TempDir(), "a.txt", "a\n\xff\nb\xfe\n")
 	s := build(t, gstorm.SpoutKind, "lines", map[string]any{"path": path}).NewSpout()

@@ -36,7 +36,9 @@ type tail struct {
 	ended  int64     // its size when it was read to its end and did not change any more; 0: more may follow
 	left   time.Time // of a followed file: when it was found without its name; zero: it has its name
 
-	finishedAfter time.Duration // see line.Limits.OfGrowingFiles
+	limits         line.Limits // with the decimal sign of this file
+	damage         error       // why the rest of a compressed file can't be read; nil: it can
+	damageReported bool
 
 	// These spare a followed file without a descriptor from being opened while it does not change.
 	seen   os.FileInfo // at the last check; nil: there was none
@@ -62,7 +64,7 @@ func followTail(e *entry, life int, l line.Limits) (*tail, error) {
 	if err != nil {
 		return nil, err
 	}
-	return (&tail{name: e.name, life: life, file: file, content: &content{file: file}, finishedAfter: l.FinishedAfter()}).begin(l)
+	return (&tail{name: e.name, life: life, file: file, content: &content{file: file}}).begin(l)
 }
 
 // begin prepares to read from the beginning. It closes the file after an error.
@@ -86,20 +88,28 @@ func (t *tail) begin(l line.Limits) (_ *tail, err error) {
 		}
 		from = t.content
 	}
-	t.Cutter, t.encoding = line.CutPrefix(t.name, from, l, t.until), l.Encoding()
+	if t.limits = l; t.info.Mode().IsRegular() {
+		t.limits, _ = limitsOfFile(t.file, l)
+	}
+	t.Cutter, t.encoding = line.CutPrefix(t.name, from, t.limits, t.until), l.Encoding()
 	return t, nil
 }
 
 // skipAll continues at the end of a followed file that is not compressed.
-func (t *tail) skipAll(l line.Limits) (err error) {
+func (t *tail) skipAll() (err error) {
 	t.base, err = t.content.Seek(t.info.Size(), io.SeekStart)
-	t.behind.End, t.Cutter = t.base, line.Cut(t.name, t.content, l)
+	t.behind.End, t.Cutter = t.base, line.Cut(t.name, t.content, t.limits)
 	return err
 }
 
 // next returns the next complete line, or io.EOF if there is none at the moment.
 func (t *tail) next() (l line.Line, err error) {
-	l, err = t.Next()
+	if t.damage != nil {
+		return line.Line{}, io.EOF
+	}
+	if l, err = t.Next(); err != nil && t.isDamage(err) {
+		t.damage, err = err, io.EOF
+	}
 	if t.dry = err != nil && errors.Is(err, io.EOF); err != nil {
 		return line.Line{}, err
 	}
@@ -112,7 +122,7 @@ func (t *tail) last() (l line.Line, err error) {
 	if t.until > 0 && t.behind.End >= t.until { // the Cutter would report an open list of JSON
 		return line.Line{}, io.EOF
 	}
-	if l, err = t.next(); !t.dry {
+	if l, err = t.next(); !t.dry || t.damage != nil {
 		return l, err
 	}
 	l, ok, err := t.Rest()

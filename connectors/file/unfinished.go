@@ -1,7 +1,10 @@
 package file
 
 import (
+	"cmp"
+	"compress/flate"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"time"
@@ -18,12 +21,12 @@ func (t *tail) nextOfGrowing() (line.Line, error) {
 	if !t.isUnfinished() {
 		return l, err
 	}
-	if t.finishedAfter > 0 {
+	if t.limits.FinishedAfter() > 0 {
 		info, err := t.file.Stat()
 		if err != nil {
 			return line.Line{}, err
 		}
-		if time.Since(info.ModTime()) >= t.finishedAfter {
+		if time.Since(info.ModTime()) >= t.limits.FinishedAfter() {
 			return t.last()
 		}
 	}
@@ -34,10 +37,40 @@ func (t *tail) nextOfGrowing() (line.Line, error) {
 }
 
 // isUnfinished reports whether the file ended within a record at the last look. t may be nil.
-func (t *tail) isUnfinished() bool { return t != nil && t.dry && line.Unfinished(t.Cutter) }
+func (t *tail) isUnfinished() bool {
+	return t != nil && t.dry && !t.packed && line.Unfinished(t.Cutter)
+}
 
 // awaitsFinish reports whether time alone will give the file another line. t may be nil.
-func (t *tail) awaitsFinish() bool { return t.isUnfinished() && t.finishedAfter > 0 }
+func (t *tail) awaitsFinish() bool { return t.isUnfinished() && t.limits.FinishedAfter() > 0 }
+
+// isDamage reports whether an error says that a compressed file is truncated or corrupt. A replay must fail then, because it has read further before.
+func (t *tail) isDamage(err error) bool {
+	isInvalid := errors.Is(err, io.ErrUnexpectedEOF) || errors.As(err, new(flate.CorruptInputError))
+	return isInvalid && t.packed && t.until == 0
+}
+
+// hasNewDamage reports whether damagedRest has to be called. t may be nil.
+func (t *tail) hasNewDamage() bool { return t != nil && t.damage != nil && !t.damageReported }
+
+// damagedRest returns the invalid line that stands for the rest of the file. The offset stays, so a completed file is continued.
+func (t *tail) damagedRest() line.Line {
+	t.damageReported = true
+	return line.Line{
+		Position: line.Position{File: t.name, Life: t.life, Offset: t.behind.End}, Number: t.reached().Line + 1,
+		Err: fmt.Errorf("the compressed file is incomplete or damaged from here on, so complete it under the same name: %w", t.damage),
+	}
+}
+
+// noteEnd sets tail.ended if the file was read to its end, and its writer is done. The file may then be gone at the next start.
+func (s *followedFile) noteEnd() {
+	t := s.tail
+	isRead := s.size == t.content.offset && !t.isUnfinished()
+	isStill := time.Since(s.modified) >= cmp.Or(t.limits.FinishedAfter(), lingering)
+	if t.dry && t.damage == nil && (t.packed || isRead && isStill) {
+		t.ended = s.size
+	}
+}
 
 // warnOfUnfinished names the followed files that have ended within a record for some time, each once in a run.
 func (f *followed) warnOfUnfinished(patience time.Duration) {

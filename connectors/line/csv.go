@@ -23,6 +23,7 @@ func CSVOptions() []catalog.Option {
 	return slices.Concat([]catalog.Option{
 		{Name: "fields", Type: catalog.Texts, Doc: "the columns whose cells are emitted as fields of these names. Without it, the field `value` has an object of all columns"},
 		{Name: "guess", Type: catalog.Texts, Doc: "like `numbers`, but a cell that is no number, or a code such as `007`, stays text"},
+		{Name: "declared_numbers", Type: catalog.Texts, Doc: "the columns that a table of SQL declares as numbers; gstorm sets it. They are read as numbers in `types` are"},
 		OnError("a row that is invalid"),
 	}, TableOptions())
 }
@@ -35,7 +36,7 @@ func TableOptions() []catalog.Option {
 		{Name: "quotes", Type: catalog.Truth, Default: true, Doc: "cells can be in double quotes; with `false`, quotes are part of their text"},
 		{Name: "formulas", Type: catalog.Truth, Default: false, Doc: "keep the apostrophe in cells such as `'=1+1` and `'+49 30`. Otherwise it is removed, because sinks add it so that spreadsheets run no formula"},
 		{Name: "numbers", Type: catalog.Texts, Doc: "columns that have numbers; an empty cell gives null. All other columns are text, so that `007` stays as it is"},
-		{Name: "decimal", Type: catalog.Text, Choices: []string{point, comma}, Doc: "decimal sign of `numbers`; without it, `12,5` and `1.234,5` are understood too, but `1.234` is an error, because it can mean two numbers. A query on a file, and the spout `csv` with numbers in `types`, infer the sign from the first rows: next to `2,50`, `1.234` is 1234"},
+		{Name: "decimal", Type: catalog.Text, Choices: []string{point, comma}, Doc: "decimal sign of `numbers`; without it, `12,5` and `1.234,5` are understood too, but `1.234` is an error, because it can mean two numbers. A query on a file, and the spout `csv` with numbers in `types`, infer the sign from the first rows of a file: next to `2,50`, `1.234` is 1234"},
 		{Name: "dates", Type: catalog.Texts, Doc: "columns that have dates, with or without a time. They are emitted in ISO 8601, such as `2026-12-31` or `2026-12-31T23:59:00`, and in UTC if they name a time zone; an empty cell gives null"},
 		{Name: "date_order", Type: catalog.Text, Choices: []string{dayFirst, monthFirst}, Doc: "what `01/02/2026` means in `dates`; without it, it is an error, because it can mean two days"},
 	}
@@ -43,7 +44,7 @@ func TableOptions() []catalog.Option {
 
 // CSVDetails is the documentation that all components that read CSV share.
 const CSVDetails = "The names of columns are compared without regard to case, spaces, `_` and `-`. With `fields`, the header can be below titles, and the columns can be in any order. " +
-	"Empty rows, empty columns at the end and repeated headers are skipped, and so is a row such as `Total` that has the sum of a column of `numbers`. A row with fewer or more cells than the header is an error. Cells in quotes can have line breaks."
+	"Empty rows, empty columns at the end and repeated headers are skipped, and so is a row such as `Total` that has the sum of a column of `numbers`, or of one that is declared as a number. A row with fewer or more cells than the header is an error. Cells in quotes can have line breaks."
 
 // CSVStreams returns the streams of all spouts that read CSV.
 func CSVStreams() []catalog.Stream {
@@ -63,8 +64,12 @@ type columns struct {
 	quotes    bool
 	formulas  bool
 	converted map[string]conversion // by the simple names of columns; the others are text
-	numeric   map[string]bool       // those of them that have numbers
+	numeric   map[string]bool       // those that have numbers, converted or not
 	unnamed   []column              // of tables without a header
+
+	options     catalog.Values // as they were given
+	declared    []string       // see declaredNumbers
+	inferredFor string         // the separator of the table whose decimal sign ForTable has taken; "": none
 }
 
 // conversion makes a value of a cell that is not empty.
@@ -74,7 +79,7 @@ type conversion func(cell string) (any, error)
 func (l Limits) OfCSV(v catalog.Values) (Limits, error) {
 	c := &columns{
 		fields: v.Texts("fields"), header: v.Bool("header"), quotes: v.Bool("quotes"), formulas: v.Bool("formulas"), converted: map[string]conversion{},
-		numeric: map[string]bool{},
+		numeric: map[string]bool{}, options: v, declared: declaredNumbers(v),
 	}
 	var errs []error
 	if v.Has("separator") {
@@ -87,10 +92,19 @@ func (l Limits) OfCSV(v catalog.Values) (Limits, error) {
 	}
 	decimal := map[string]string{point: ".", comma: ","}[v.Text("decimal")]
 	order := v.Text("date_order")
+	toNumber := func(cell string) (any, error) { return parseNumber(cell, decimal) }
 	errs = append(errs,
-		c.convert("numbers", v, func(cell string) (any, error) { return parseNumber(cell, decimal) }),
+		c.convert("numbers", v, toNumber),
 		c.convert("guess", v, func(cell string) (any, error) { return guessNumber(cell, decimal) }),
 		c.convert("dates", v, func(cell string) (any, error) { return parseDate(cell, order) }))
+	for _, name := range c.declared {
+		if c.converted[simple(name)] != nil {
+			continue
+		}
+		if c.numeric[simple(name)] = true; decimal != "" {
+			c.converted[simple(name)] = toNumber
+		}
+	}
 	for i, name := range c.fields {
 		if slices.ContainsFunc(c.fields[:i], func(other string) bool { return simple(other) == simple(name) }) {
 			errs = append(errs, fmt.Errorf("option fields names the column %q twice", name))

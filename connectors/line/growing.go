@@ -12,6 +12,7 @@ import (
 // OfGrowingFiles returns the limits for followed files. finishedAfter is how long a file may stay unchanged before its writer is done; 0: unknown.
 func (l Limits) OfGrowingFiles(finishedAfter time.Duration) Limits {
 	l.finishedAfter = finishedAfter
+	l.oldLines = l.table != nil || finishedAfter > 0 // in a log, a CR may overwrite a line
 	return l
 }
 

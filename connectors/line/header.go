@@ -34,6 +34,7 @@ type column struct {
 	name    string
 	at      int
 	convert conversion // nil: its cells are text
+	numeric bool       // see columns.numeric
 }
 
 // search finds the header of a table, or the separator if the table has no header.
@@ -63,7 +64,7 @@ func (s *search) read(row Line, last int) (found *header, err error) {
 		var h *header
 		if s.header {
 			h = s.named(c.found, row)
-		} else {
+		} else if h = s.unexpectedHeader(c.found, row); h == nil {
 			h = s.positions(c.found)
 		}
 		if h == nil || found != nil && h.width <= found.width {
@@ -75,6 +76,14 @@ func (s *search) read(row Line, last int) (found *header, err error) {
 		found = h
 	}
 	return found, err
+}
+
+// unexpectedHeader is named for a table that should have no header. A row with the name of a column in place of its number is no data.
+func (s *search) unexpectedHeader(cells []string, row Line) *header {
+	if len(s.declared) == 0 {
+		return nil
+	}
+	return (&search{columns: s.columns}).named(cells, row)
 }
 
 // positions returns the columns of a table without a header, or nil if a row has another number of cells.
@@ -160,7 +169,7 @@ func list(names []string) string {
 }
 
 func (c *columns) column(name string, at int) column {
-	return column{name, at, c.converted[simple(name)]}
+	return column{name, at, c.converted[simple(name)], c.numeric[simple(name)]}
 }
 
 // skips reports whether a row has no data: it is empty, has the totals of the rows above it, or is the header again, as in files that were joined.
@@ -196,7 +205,7 @@ func (h *header) values(row []string, text string, all bool) ([]any, error) {
 			return nil, fmt.Errorf("column %s: %w", c.name, err)
 		}
 	}
-	h.totals.add(values)
+	h.totals.add(values, h.wanted)
 	if !all {
 		return values, nil
 	}

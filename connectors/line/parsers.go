@@ -99,7 +99,7 @@ func (t *table) newCellParser() rowParser {
 		p.first = h.names[0]
 	}
 	for i, c := range h.wanted {
-		if t.search.numeric[simple(c.name)] {
+		if c.numeric {
 			p.numeric = append(p.numeric, i)
 		}
 	}
@@ -140,20 +140,20 @@ func (p *cellParser) isData(row []string) bool {
 
 // convert sets values to what header.values returns for the cells, without copies. It returns false if that is an error.
 func (p *cellParser) convert() bool {
-	numeric := p.numeric
 	for i := range p.wanted {
 		c := &p.wanted[i]
 		cell := &p.cells.found[c.at]
 		if c.convert == nil {
-			p.values[i] = box.Text(cell)
+			if p.values[i] = box.Text(cell); c.numeric {
+				p.numbers = append(p.numbers, roughNumber(*cell))
+			}
 			continue
 		}
-		counts := len(numeric) > 0 && numeric[0] == i
 		n, isInteger := plainInteger(*cell)
 		switch {
 		case *cell == "":
 			p.values[i] = nil
-		case counts && isInteger:
+		case c.numeric && isInteger:
 			p.values[i] = box.Number(cell)
 		default:
 			v, err := c.convert(*cell)
@@ -165,8 +165,8 @@ func (p *cellParser) convert() bool {
 				n = f
 			}
 		}
-		if counts {
-			p.numbers, numeric = append(p.numbers, n), numeric[1:]
+		if c.numeric {
+			p.numbers = append(p.numbers, n)
 		}
 	}
 	return true

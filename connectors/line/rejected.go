@@ -110,7 +110,7 @@ func (l Limits) DecodeAgain(r badrecord.Record, shape Shape) (rows [][]any, _ er
 
 // cutAgain returns the Cutter for a text that has only a record, below its header.
 func (l Limits) cutAgain(r badrecord.Record) (Cutter, error) {
-	needsHeader := l.table != nil && l.table.header
+	needsHeader := l.table != nil && (l.table.header || r.Header != "" && len(l.table.declared) > 0)
 	if r.Line == 0 || needsHeader != (r.Header != "") {
 		return nil, badrecord.ErrOtherSource
 	}

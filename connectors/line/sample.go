@@ -5,8 +5,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 )
@@ -130,36 +128,4 @@ func (s *Sample) decimal() string {
 		}
 	}
 	return ""
-}
-
-// decimalRows is in how many rows Limits.Decimal looks, as a query does.
-const decimalRows = 100
-
-// Decimal returns the value of the option decimal that the first rows of a table show in any column, and whether their numbers have commas.
-// sign is "" if they show none, or if the limits are not those of a table.
-func (l Limits) Decimal(from io.Reader) (sign string, commas bool) {
-	if l.table == nil {
-		return "", false
-	}
-	t := newTable(NewSplitter("", textfile.NewReader(from, l.encoding, true), l))
-	s := &Sample{Cells: map[string][]string{}}
-	for range decimalRows {
-		row, more, err := t.Rest()
-		if err != nil || !more {
-			break
-		}
-		c := cells{separator: t.cells.separator, quotes: t.cells.quotes}
-		if t.header == nil || c.divide(row.Text) != nil || len(c.found) < t.header.width {
-			continue
-		}
-		for i, cell := range c.found[:t.header.width] {
-			if i == len(s.Columns) {
-				s.Columns = append(s.Columns, strconv.Itoa(i))
-			}
-			s.add(map[string]any{s.Columns[i]: cell})
-		}
-	}
-	s.findNumbers()
-	hasComma := func(column string) bool { return strings.Contains(strings.Join(s.Cells[column], ""), ",") }
-	return s.Decimal, s.Decimal == comma || slices.ContainsFunc(s.Numbers, hasComma)
 }

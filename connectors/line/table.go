@@ -100,7 +100,7 @@ func (t *table) Rest() (l Line, ok bool, err error) {
 	return Line{}, false, nil
 }
 
-// WrongHeader returns a row that lacks some of the fields, but seems to be the header and has rows after it. It is for a text that never
+// WrongHeader returns a row that lacks some of the fields, but seems to be the header of rows, or data. It is for a text that never
 // ends, so that Rest can't report it. The search for the header continues.
 func (t *table) WrongHeader() (row Line, found bool) {
 	s := &t.search
@@ -109,7 +109,9 @@ func (t *table) WrongHeader() (row Line, found bool) {
 	}
 	row = s.closest
 	row.Err = &tableError{row.Err}
-	return row, s.latest > s.closest.Number && (s.matched > 0 || s.width >= len(s.fields))
+	hasRows, isWide := s.latest > s.closest.Number, s.width >= len(s.fields)
+	mayBeData := isWide && s.width > 1 && s.matched == 0
+	return row, hasRows && (s.matched > 0 || isWide) || mayBeData
 }
 
 // Consumed implements Cutter.
@@ -248,7 +250,7 @@ func (t *table) begin(row Line, last int) (invalid Line, first bool, err error) 
 	case h != nil:
 		t.header = h
 		t.cells.separator, t.cells.quotes, t.cells.formulas = h.separator, t.search.quotes, t.search.formulas
-		return Line{}, !t.search.header, nil
+		return Line{}, h.names == nil, nil
 	case err != nil:
 		return Line{}, false, err
 	case !t.search.header:

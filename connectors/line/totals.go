@@ -17,11 +17,13 @@ type totals struct {
 }
 
 // add adds the values of a row of data.
-func (t *totals) add(values []any) {
+func (t *totals) add(values []any, wanted []column) {
 	sums := t.count(len(values))
 	for i, v := range values {
 		if n, ok := floatOf(v); ok {
 			sums[i] += n
+		} else if c := &wanted[i]; c.numeric && c.convert == nil {
+			sums[i] += roughNumber(v.(string))
 		}
 	}
 }
@@ -43,11 +45,15 @@ func (t *totals) match(row []string, wanted []column) bool {
 		return false
 	}
 	for i, c := range wanted {
-		if c.convert == nil || c.at >= len(row) {
+		if !c.numeric || c.at >= len(row) {
 			continue
 		}
-		value, _ := c.convert(row[c.at]) // an invalid cell is no sum, and is reported with its row
-		if n, ok := floatOf(value); ok && n != 0 && math.Abs(n-t.sums[i]) <= 1e-9*math.Abs(n) {
+		n := roughNumber(row[c.at])
+		if c.convert != nil {
+			value, _ := c.convert(row[c.at]) // an invalid cell is no sum, and is reported with its row
+			n, _ = floatOf(value)
+		}
+		if n != 0 && math.Abs(n-t.sums[i]) <= 1e-9*math.Abs(n) {
 			return true
 		}
 	}

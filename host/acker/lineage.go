@@ -31,7 +31,7 @@ func (l *Lineage) Place() int64 { return l.place }
 // The places of tuples that have no position.
 const (
 	PlaceUnreliable = -1 // its spout has neither a message ID nor an offset for it
-	PlaceCarried    = -2 // only checkpoints have it
+	PlaceCarried    = -2 // only checkpoints have it. The places below count those whose position was stored
 )
 
 // Unreliable reports whether the tuple would have no tree on Storm, and so would need no ack.

@@ -59,7 +59,7 @@ func (s *boltSession) ackImplicitly(end uint64) {
 		return
 	}
 	// Checkpoints of 0.4 do not say which tuples were unreliable, so carried tuples count as the new ones do.
-	needsNoAck := func(t *intake.Tuple) bool { return t.Lineage.Unreliable() || t.Lineage.Place() == acker.PlaceCarried }
+	needsNoAck := func(t *intake.Tuple) bool { return t.Lineage.Unreliable() || t.Lineage.Place() <= acker.PlaceCarried }
 	now := time.Now()
 	for _, id := range s.InFlight.Choose(s.kept.acked, end, needsNoAck) {
 		s.release(id, id)

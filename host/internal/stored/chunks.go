@@ -46,6 +46,8 @@ type chunk struct {
 	Times  []int64         `json:"times"`  // event time and watermark of each tuple, as the differences to those of the tuple before
 	// Unreliable says that acker.Lineage.Unreliable is true for all tuples. Versions up to 0.4 neither write nor read it.
 	Unreliable bool `json:"unreliable"`
+	// Positions says where each tuple is in its source, for its dead letter. It is optional, like Unreliable.
+	Positions []string `json:"positions"`
 }
 
 // NewChunks returns the chunks of the task with an index. None is stored.
@@ -53,7 +55,11 @@ func NewChunks(task int) *Chunks { return &Chunks{task: task, seed: maphash.Make
 
 // Next is the tuples of a task for the next checkpoint.
 type Next struct {
+	// PositionOf returns where a tuple is in its source; nil: that is not stored.
+	PositionOf func(*acker.Lineage) string
+
 	of            *Chunks
+	positions     []string // of the tuples in list
 	values        []string
 	list          *List
 	text, times   []byte
@@ -88,7 +94,9 @@ func (n *Next) Add(d *transfer.Delivery) error {
 	n.times = strconv.AppendInt(append(n.times, ','), watermark-n.watermark, 10)
 	n.at, n.watermark = at, watermark
 	n.reliable = n.reliable || !d.Lineage.Unreliable()
-	n.tuples++
+	if n.tuples++; n.PositionOf != nil {
+		n.positions = append(n.positions, n.PositionOf(&d.Lineage))
+	}
 	if last.textLen() >= ownChunk || n.list.text >= chunkBytes || maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
 		n.cut()
 	}
@@ -102,9 +110,14 @@ func (n *Next) cut() {
 		if n.reliable {
 			end = `]}`
 		}
+		if n.reliable && slices.ContainsFunc(n.positions, func(p string) bool { return p != "" }) {
+			positions, _ := json.Marshal(n.positions) // they are strings
+			end = `],"positions":` + string(positions) + `}`
+		}
 		n.values = append(n.values, `{"tuples":[`+string(n.text)+`],"times":[`+string(n.times[1:])+end)
 	}
 	n.list.reset()
+	n.positions = n.positions[:0]
 	n.times, n.at, n.watermark, n.reliable = n.times[:0], 0, 0, false
 }
 
@@ -170,6 +183,8 @@ func (n *Next) Store(now int64, add func(state.Change)) {
 // Former is the tuples that an earlier run has stored for one component. The zero value is empty.
 type Former struct {
 	values map[[2]int][]byte // by task and chunk; chunk 0 is the index
+	// Positions has those of the tuples that Each has visited; see acker.PlaceCarried.
+	Positions []string
 }
 
 // Load takes a stored value.
@@ -211,7 +226,7 @@ func (f *Former) Each(do func(task int, admitted bool, d transfer.Delivery) erro
 			return fmt.Errorf("the list of stored tuples [%d] is damaged: %w", key[0], err)
 		}
 		for _, id := range listed.Chunks {
-			tuples, err := readChunk(f.values[[2]int{key[0], id}])
+			tuples, err := f.readChunk(f.values[[2]int{key[0], id}])
 			if err != nil {
 				return fmt.Errorf("the stored tuples [%d,%d] are damaged: %w", key[0], id, err)
 			}
@@ -226,7 +241,7 @@ func (f *Former) Each(do func(task int, admitted bool, d transfer.Delivery) erro
 	return nil
 }
 
-func readChunk(value []byte) ([]transfer.Delivery, error) {
+func (f *Former) readChunk(value []byte) ([]transfer.Delivery, error) {
 	var c chunk
 	if err := json.Unmarshal(value, &c); err != nil {
 		return nil, err
@@ -247,6 +262,10 @@ func readChunk(value []byte) ([]transfer.Delivery, error) {
 	}
 	for i, t := range tuples {
 		at, watermark = at+c.Times[2*i], watermark+c.Times[2*i+1]
+		if len(c.Positions) == len(tuples) {
+			f.Positions = append(f.Positions, c.Positions[i])
+			place = acker.PlaceCarried - int64(len(f.Positions))
+		}
 		deliveries[i] = transfer.Delivery{Tuple: *t, Lineage: acker.First(acker.Edge{}, at, watermark, place)}
 	}
 	return deliveries, nil

@@ -21,6 +21,7 @@ type unanswered struct {
 	queued   []iter.Seq[transfer.Delivery]
 	batches  []pinned // of queued
 	onlyKept bool     // see Task.onlyKeeps
+	failing  bool     // some wait for a retry, or are of the last run
 }
 
 // pinned identifies the tuples of a batch in a queue, because the memory of a pinned batch is not used again.
@@ -72,6 +73,7 @@ func (t *Task) obstacle() string {
 func (t *Task) unanswered() (u unanswered) {
 	u.onlyKept = t.onlyKeeps() && !t.hasTuples()
 	lanes := t.Redeliveries.Lists()
+	u.failing = t.HasCarried() || t.stuck.count.Load() > 0 || len(lanes[redelivery.Handed]) > 0
 	add := func(to *[]iter.Seq[transfer.Delivery], lists ...[]transfer.Delivery) {
 		for _, list := range lists {
 			*to = append(*to, slices.Values(list))
@@ -96,6 +98,9 @@ func (t *Task) unanswered() (u unanswered) {
 // gather calls add with the changes that store the tuples, and returns their number. The task runs meanwhile.
 func (t *Task) gather(u unanswered, now int64, add func(state.Change)) (int, *checkpoint.Obstacle) {
 	next := t.chunks.Next()
+	if u.failing { // only then, because positions take time
+		next.PositionOf = t.Env.PositionOf
+	}
 	err := t.encode(u.admitted, next)
 	if next.Admitted(); err == nil {
 		err = t.encode(u.taken, next)

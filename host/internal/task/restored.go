@@ -24,8 +24,9 @@ import (
 // restoredTree is the one tree of all tuples that a task has got from the last checkpoint. No spout waits for it, but watermarks and the
 // end of the input do.
 type restoredTree struct {
-	root acker.Root
-	done chan struct{} // closed when the tree has ended
+	root      acker.Root
+	done      chan struct{} // closed when the tree has ended
+	positions []string      // see stored.Former.Positions
 
 	mu  sync.Mutex // guards xor
 	xor uint64
@@ -54,6 +55,14 @@ func (r *restoredTree) apply(t *Task, updates []acker.Update) {
 }
 
 func (r *restoredTree) ended() bool { return r == nil || notify.Closed(r.done) }
+
+// position returns where a tuple of the tree is in its source; "": unknown.
+func (r *restoredTree) position(place int64) string {
+	if i := acker.PlaceCarried - 1 - place; i >= 0 && i < int64(len(r.positions)) {
+		return r.positions[i]
+	}
+	return ""
+}
 
 // HasCarried reports whether tuples that the task has got from the last checkpoint, or that derive from them, are unhandled.
 func (t *Task) HasCarried() bool { return !t.restored.ended() }
@@ -142,21 +151,21 @@ func (w *Env) restoreTuples(c *plan.Component, former *stored.Former) error {
 			continue
 		}
 		former.Replace(t.chunks, len(c.TaskIDs))
-		t.restore(admitted[id], queued[id])
+		t.restore(admitted[id], queued[id], former.Positions)
 		w.Watermarks.Hold(c.ID, id, t.restored.ended)
 	}
 	return nil
 }
 
 // restore makes a tree of tuples, and has the component get them before all others.
-func (t *Task) restore(admitted, queued []transfer.Delivery) {
+func (t *Task) restore(admitted, queued []transfer.Delivery, positions []string) {
 	admitted = slices.DeleteFunc(admitted, t.Memory.Timers.shelve)
 	if len(admitted)+len(queued) == 0 {
 		return
 	}
 	t.Log.Info("the bolt gets the tuples that it had not answered at the last checkpoint", slog.Int("tuples", len(admitted)+len(queued)))
 	seq := t.Env.Seed + 1<<42 // far from the numbers of the task's own trees
-	r := &restoredTree{root: acker.NewRoot(t.ID, seq), done: make(chan struct{})}
+	r := &restoredTree{root: acker.NewRoot(t.ID, seq), done: make(chan struct{}), positions: positions}
 	for _, list := range [][]transfer.Delivery{admitted, queued} {
 		for i := range list {
 			d := &list[i]

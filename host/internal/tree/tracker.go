@@ -424,7 +424,9 @@ func (t *Tracker) Carry(last bool, chosen func(*Message) bool) (acks []acker.Out
 
 // Position returns where the tuple of an open tree is in its source; "": unknown. place is that of its lineage.
 func (t *Tracker) Position(root acker.Root, place int64) string {
-	m := t.Owner(root)
+	t.lock() // a checkpoint asks while the tree can end, and its block be reused
+	defer t.unlock()
+	m, _ := t.ledger.Owner(root)
 	return m.Position(place)
 }
 

@@ -309,8 +309,8 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 	switch {
 	case o.needsGroup() && o.Group != n.Group:
 		d.fail("the offsets of spout %s only apply to the group %s, and it has the group %s now: set its option group to %[2]s, or add %[4]s", n.ID, o.Group, n.Group, flag(Reset, o.ID))
-	case name == timersState && d.lacksInput(o, name) != "":
-		d.fail("%s has tuples that wait for timers, and %s: run the former version until they are handled, or add %s", o.ID, d.lacksInput(o, name), flag(Reset, from.String()))
+	case name == timersState && d.lacksInput(o, d.next[o], name) != "":
+		d.fail("%s has tuples that wait for timers, and %s: run the former version until they are handled, or add %s", o.ID, d.lacksInput(o, d.next[o], name), flag(Reset, from.String()))
 	case o.Unused:
 		warning := fmt.Sprintf("%s is used again, and lacks the input of the time in which it was not: %s starts it empty", from, flag(Reset, from.String()))
 		if n.Kind != spoutKind && n.Kind != sinkKind {
@@ -372,14 +372,20 @@ func (d *deciding) refuseGuess(o *part, from ref, s size) {
 func (d *deciding) decideCarried(o *part, row Row) route {
 	n, why := d.next[o], "the new version has no such bolt"
 	if n != nil {
-		why = d.lacksInput(o, carriedState)
+		why = d.lacksInput(o, n, carriedState)
+	}
+	for step := d.newStepBefore(n); why != "" && step != nil; step = d.newStepBefore(step) {
+		if d.lacksInput(o, step, carriedState) == "" {
+			n, why = step, ""
+		}
 	}
 	if why == "" && d.callsDiffer(o) {
 		why = "the query passes other columns along with its calls now"
 	}
 	if why != "" {
 		from := ref{o.ID, carriedState}
-		d.refuse(from, size{row.Values, row.Bytes}, "the last checkpoint has tuples for %s, and %s: run the former version, and stop it with --drain-limit long enough to finish them; or add %s to lose them",
+		d.refuse(from, size{row.Values, row.Bytes}, "the last checkpoint has tuples for %s, and %s: run the former version, and stop it with --drain-limit long enough to finish them, or give up stuck ones by gstorm failed; "+
+			"or add %s to lose them",
 			o.ID, why, flag(Drop, from.String()))
 		return route{}
 	}
@@ -388,9 +394,24 @@ func (d *deciding) decideCarried(o *part, row Row) route {
 	return route{n.ID, carriedState, true}
 }
 
-// lacksInput returns why the successor of a part can't take the tuples in one of its states; "": it can.
-func (d *deciding) lacksInput(o *part, name string) string {
-	n := d.next[o]
+// newStepBefore returns the new bolt without state that is the only input of a part and feeds nothing else, as an added filter; nil: there is none.
+func (d *deciding) newStepBefore(n *part) *part {
+	if n == nil || len(n.of.Inputs) != 1 {
+		return nil
+	}
+	in := n.of.Inputs[0]
+	step := find(d.fresh, in.From)
+	if step == nil || step.Kind == spoutKind || d.former[step] != nil {
+		return nil
+	}
+	if step.stateful() || step.of.FeedsBack() || len(step.of.Consumers[in.StreamID()]) != 1 {
+		return nil
+	}
+	return step
+}
+
+// lacksInput returns why a new part can't take the tuples in a state of a stored one; "": it can.
+func (d *deciding) lacksInput(o, n *part, name string) string {
 	for _, s := range cmp.Or(d.inv.components[o.ID], &holdings{}).senders {
 		if s.state != name || s.Component == gstorm.SystemComponent && n.Timers {
 			continue

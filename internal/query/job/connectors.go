@@ -104,21 +104,16 @@ func (o options) file(t *syntax.Table) (path, format string) {
 // bare returns the name of a column as the spout csv compares it.
 var bare = strings.NewReplacer(" ", "", "_", "", "-", "").Replace
 
-// decimal has the spout csv read the numbers of a table, if they have commas. Otherwise the query converts the cells, so that
-// a bad one is a dead letter.
-func (o options) decimal(file *sample.File, t *syntax.Table) {
-	commas := slices.ContainsFunc(file.Numbers, func(name string) bool { return strings.Contains(fmt.Sprint(file.Samples[name]), ",") })
-	if o["decimal"] == nil && (file.Decimal == "comma" || commas && file.Decimal != "") {
-		o["decimal"] = file.Decimal
-	}
+// declareNumbers tells the spout csv which columns of a table are numbers.
+func (o options) declareNumbers(t *syntax.Table) {
 	var numbers []string
 	for _, c := range t.Columns {
 		if c.Type.Kind.Numeric() && c.Computed == nil {
 			numbers = append(numbers, c.Name.Text)
 		}
 	}
-	if (commas || o["decimal"] != nil) && o["numbers"] == nil && numbers != nil {
-		o["numbers"] = numbers
+	if numbers != nil {
+		o["declared_numbers"] = numbers
 	}
 }
 
@@ -245,14 +240,12 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 		}
 		// Flink's files have no header. If the first row names none of the columns, it is data.
 		if file, err := sample.Look(o.text("path"), format); err == nil && o["header"] == nil {
-			o["header"] = slices.ContainsFunc(file.Fields, func(name string) bool {
-				return slices.ContainsFunc(fields, func(field string) bool { return strings.EqualFold(bare(name), bare(field)) })
-			})
+			o["header"] = countNamed(file, fields) > 0 || someFileNamesAll(o.text("path"), fields)
 			if o["header"] == false {
 				c.checkFirstRow(t.Name.At, file, fields)
 			}
-			o.decimal(file, t.Table)
 		}
+		o.declareNumbers(t.Table)
 		return "csv"
 	case "kafka", upsertKafka:
 		o.readKafka(t.Table)

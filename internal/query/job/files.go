@@ -84,3 +84,22 @@ func (c *compiler) checkFirstRow(at int, found *sample.File, declared []string) 
 		}
 	}
 }
+
+// countNamed returns how many of some columns the first row of a CSV file names.
+func countNamed(file *sample.File, columns []string) (n int) {
+	for _, column := range columns {
+		if slices.ContainsFunc(file.Fields, func(name string) bool { return strings.EqualFold(bare(name), bare(column)) }) {
+			n++
+		}
+	}
+	return n
+}
+
+// someFileNamesAll reports whether the second or the last file of a pattern has a header. One bad upload must not decide for all.
+func someFileNamesAll(pattern string, columns []string) bool {
+	paths, _ := filepath.Glob(pattern) // none match a wrong pattern
+	return len(paths) > 1 && slices.ContainsFunc([]string{paths[1], paths[len(paths)-1]}, func(path string) bool {
+		file, err := sample.Look(path, "csv")
+		return err == nil && countNamed(file, columns) == len(columns)
+	})
+}

@@ -1,0 +1,114 @@
+package line
+
+import (
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/sys/textfile"
+)
+
+// Cells of columns that a flow or a query declares as numbers stay text, which their consumers convert. Only a table whose numbers have
+// commas converts them itself. Each table decides that alone, because a folder can have uploads from several countries.
+
+// decimalRows is in how many rows the decimal sign is searched for.
+const decimalRows = 100
+
+// declaredNumbers returns the fields that are declared as numbers.
+func declaredNumbers(v catalog.Values) []string {
+	types := typed.InOption(v[gstorm.TypesOption])
+	return slices.DeleteFunc(slices.Clone(v.Texts("fields")), func(field string) bool {
+		t, err := typed.Parse(types[field])
+		isTyped := err == nil && t.Kind.Numeric()
+		return !isTyped && !slices.Contains(v.Texts("declared_numbers"), field)
+	})
+}
+
+// InfersDecimal reports whether ForTable can make a difference.
+func (l Limits) InfersDecimal() bool {
+	return l.table != nil && len(l.table.declared) > 0 && !l.table.options.Has("decimal")
+}
+
+// ForTable returns the limits with the decimal sign that the first rows of a table show in any column, and whether their numbers have commas.
+// If they show no sign, that of an earlier call stays, provided that its table had the same separator.
+func (l Limits) ForTable(from io.Reader) (_ Limits, commas bool) {
+	if !l.InfersDecimal() {
+		return l, false
+	}
+	s, separator := l.firstCells(from)
+	hasComma := func(column string) bool {
+		return slices.ContainsFunc(s.Cells[column], func(cell string) bool { return strings.Contains(cell, ",") || strings.Count(cell, ".") == 2 })
+	}
+	if l.table.inferredFor == "" && !slices.ContainsFunc(s.Columns, hasComma) { // as most tables
+		return l, false
+	}
+	if s.findNumbers(); s.Decimal == "" && separator == l.table.inferredFor {
+		return l, false
+	}
+	given := l.table.options
+	v := maps.Clone(given)
+	commas = s.Decimal == comma || s.Decimal != "" && slices.ContainsFunc(s.Numbers, hasComma)
+	if commas {
+		v["decimal"] = s.Decimal
+	}
+	l, _ = l.OfCSV(v) // the other options were valid
+	if l.table.options = given; commas {
+		l.table.inferredFor = separator
+	}
+	return l, commas
+}
+
+// firstCells returns the cells of a table's first rows, by the numbers of their columns.
+func (l Limits) firstCells(from io.Reader) (_ *Sample, separator string) {
+	l.count = func() {} // the rows are read again
+	t := newTable(NewSplitter("", textfile.NewReader(from, l.encoding, true), l.Small()))
+	s := &Sample{Cells: map[string][]string{}}
+	for range decimalRows {
+		row, more, err := t.Rest()
+		if err != nil || !more {
+			break
+		}
+		c := cells{separator: t.cells.separator, quotes: t.cells.quotes}
+		if t.header == nil || c.divide(row.Text) != nil || len(c.found) < t.header.width {
+			continue
+		}
+		for i, cell := range c.found[:t.header.width] {
+			if i == len(s.Columns) {
+				s.Columns = append(s.Columns, strconv.Itoa(i))
+			}
+			if cell != "" {
+				s.Cells[s.Columns[i]] = append(s.Cells[s.Columns[i]], cell)
+			}
+		}
+	}
+	return s, t.cells.separator
+}
+
+// roughNumber returns about the value of a cell such as -12.5, and 0 for other cells. It is for totals, and several times as fast as strconv.
+func roughNumber(cell string) float64 {
+	digits, negative := strings.CutPrefix(cell, "-")
+	var n, scale int64
+	if len(digits) > 18 {
+		f, _ := strconv.ParseFloat(cell, 64)
+		return f
+	}
+	for i := range len(digits) {
+		switch c := digits[i]; {
+		case c-'0' <= 9:
+			n, scale = 10*n+int64(c-'0'), 10*scale
+		case c == '.' && scale == 0:
+			scale = 1
+		default:
+			return 0
+		}
+	}
+	if negative {
+		n = -n
+	}
+	return float64(n) / float64(max(scale, 1))
+}
