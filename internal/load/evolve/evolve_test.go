@@ -210,7 +210,7 @@ func TestPlans(t *testing.T) {
 		},
 		{name: "another file", before: counter("pay", "in"), after: counter("pay", "next"), stored: []string{offset}, want: []string{offset}, says: "path=in and has path=next"},
 		{
-			name: "tuples without their input", before: counter("pay", "in"), after: filtered("users"), stored: []string{"pay.count_n" + fmt.Sprintf(carried, "pay")},
+			name: "tuples without their input", before: counter("pay", "in"), after: filtered("users"), stored: []string{"pay.count_n" + fmt.Sprintf(carried, "gone")},
 			refused: "--drop-state pay.count_n/gstorm.carried to lose them",
 		},
 		{

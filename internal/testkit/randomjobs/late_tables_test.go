@@ -53,9 +53,17 @@ func (j *tableJob) joinQuery(r *rand.Rand) {
 	j.inSQLWithOption(r)
 }
 
+// bareJoinQuery has no state besides its join, and no oracle.
+func (j *tableJob) bareJoinQuery(r *rand.Rand) {
+	j.Form = "SELECT x.k, x.id AS window_end, y.id AS n FROM " + strings.Replace(joinSides, "KIND", "LEFT", 1) + " ON x.k = y.k AND y.ts BETWEEN x.ts AND x.ts + INTERVAL '4' SECOND"
+	j.inSQLWithOption(r)
+}
+
+func (j *tableJob) innerJoinFlow(r *rand.Rand) { j.joinFlow(r, false) }
+func (j *tableJob) leftJoinFlow(r *rand.Rand)  { j.joinFlow(r, true) }
+
 // joinFlow counts the results of an inner join in windows. In a left join each row has one partner at most, whose result replaces that with nulls.
-func (j *tableJob) joinFlow(r *rand.Rand) {
-	left := r.IntN(2) == 0
+func (j *tableJob) joinFlow(r *rand.Rand, left bool) {
 	j.Form, j.Lateness, j.Limit = text(options{"join": true, "left": left}), pick[int64](r, 20_000, day), 0
 	on, within := "k", " AND abs(x.ts - y.ts) <= 4000"
 	j.oracle = "SELECT x.k, greatest(x.ts, y.ts) // 10000 * 10000 + 10000, count(*), sum(x.id), max(y.id) FROM " + strings.Replace(joinSides, "KIND", "", 1) +

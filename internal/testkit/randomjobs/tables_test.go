@@ -39,7 +39,7 @@ type tableJob struct {
 
 var tableJobs = []func(*tableJob, *rand.Rand){
 	(*tableJob).flow, (*tableJob).flow, (*tableJob).flow, (*tableJob).query, (*tableJob).queryWithCondition, (*tableJob).queryWithOption, (*tableJob).orderedQuery,
-	(*tableJob).sessionFlow, (*tableJob).sessionQuery, (*tableJob).joinFlow, (*tableJob).joinQuery,
+	(*tableJob).sessionFlow, (*tableJob).sessionQuery, (*tableJob).innerJoinFlow, (*tableJob).leftJoinFlow, (*tableJob).joinQuery,
 }
 
 const viewAggregates = "count(*) AS n, sum(id) AS ids, max(v) AS most"
@@ -275,14 +275,17 @@ func TestTablesEqualTheBatchAnswer(t *testing.T) {
 	}
 }
 
-// TestStateStaysBoundedOverAYear: a job with the default lateness runs once a month.
+// TestStateStaysBoundedOverAYear: a job with allowed lateness runs once a month.
 func TestStateStaysBoundedOverAYear(t *testing.T) {
 	const rowsPerMonth = 30 * 24
 	var rows []row
 	for i := range 12 * rowsPerMonth {
 		rows = append(rows, row{id: i + 1, at: start - 365*day + int64(i)*day/24, k: "ann", v: 1})
 	}
-	for name, define := range map[string]func(*tableJob, *rand.Rand){"flow": (*tableJob).flow, "query": (*tableJob).query} {
+	for name, define := range map[string]func(*tableJob, *rand.Rand){
+		"flow": (*tableJob).flow, "query": (*tableJob).query, "sessions of a flow": (*tableJob).sessionFlow, "sessions of a query": (*tableJob).sessionQuery,
+		"join of a flow": (*tableJob).leftJoinFlow, "join of a query": (*tableJob).bareJoinQuery,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, j, folder := seed.Rand(8), &tableJob{}, t.TempDir()
