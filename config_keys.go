@@ -139,7 +139,7 @@ const (
 	TimeLateness = "gstorm.time.lateness.secs"
 	// TimeLatenessWindows is how many closed windows, one for each key, a task keeps for that.
 	TimeLatenessWindows = "gstorm.time.lateness.windows"
-	// TimeRevises says when a bolt emits the result of a window again: "after-end", "when-late" or "always". gstorm sets it.
+	// TimeRevises says when a bolt emits the result of a window again: "after-end", "filtered", "when-late" or "always". gstorm sets it.
 	TimeRevises = "gstorm.time.revises"
 	// StreamKind is "table" if the rows of a component's default stream replace earlier ones. gstorm sets it.
 	StreamKind = "gstorm.stream.kind"

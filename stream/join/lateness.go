@@ -35,7 +35,7 @@ func (j *Join) floor() int64 {
 // addAllowed is AddMarked for a join with allowed lateness. It emits the results of a row whose time has passed.
 func (j *Join) addAllowed(side int, key string, at, watermark int64, values []any, emit func(int64, []*Row)) (inTime bool) {
 	switch j.policy.Note(at, watermark); {
-	case at < j.policy.At:
+	case at < j.policy.At, j.rules.Left && j.policy.Splits(at-j.rules.Within):
 		return false
 	case at >= j.reached:
 		return j.Add(side, key, at, values)

@@ -27,6 +27,8 @@ type retention struct {
 	windows int          // their size
 	// repeats is set if open windows are emitted when they close, even if the end of an earlier input has emitted them as they are.
 	repeats bool
+	// flushedTo is the end of the last pane that the end of an earlier input has emitted.
+	flushedTo int64
 }
 
 func (p *pane) size() int {
@@ -65,6 +67,9 @@ func (s *Sliding) enter(from int64) {
 	switch {
 	case s.policy == nil:
 	case s.lastEnd(from) > s.closed:
+		if s.policy.Filtered && s.scale.Moment(s.firstEnd(from)-s.length) < s.flushedTo {
+			s.policy.Reopened()
+		}
 		s.policy.Emitted = min(s.policy.Emitted, s.recent.start)
 	case len(s.panes) > panes:
 		s.kept, s.windows = s.kept+1, s.windows+paneWindows
@@ -141,6 +146,9 @@ func (s *Sliding) forget(n int) {
 
 // resumeKept finds the kept panes among the restored ones. If the checkpoint may lack some results of tumbling windows, all are emitted again.
 func (s *Sliding) resumeKept(p *late.Policy) {
+	if n := len(s.panes); n > 0 {
+		s.flushedTo = min(p.Emitted, s.panes[n-1].end)
+	}
 	if !p.Restored || p.Unemitted && s.length == s.slide {
 		return
 	}

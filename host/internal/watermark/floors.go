@@ -39,7 +39,8 @@ func (k *Keeper) AddPolicy(t *report.Reporter, checkpoints bool) *late.Policy {
 	p := &late.Policy{Floor: late.NewFloor(), Revises: revision == rowkind.Always || checkpoints && revision != rowkind.Never}
 	p.Warn = func(message string) { t.WarnOnce(t.Component.ID+message, 0, message) }
 	p.Limit, _, _ = config.Int(gstorm.TimeLatenessWindows) // Validate has checked both
-	if p.Revises && revision != rowkind.AfterEnd {
+	p.Declared, p.Filtered = revision == rowkind.Always, revision == rowkind.Filtered
+	if p.Revises && (p.Declared || revision == rowkind.WhenLate) {
 		p.Allowed, _, _ = config.Seconds(gstorm.TimeLateness)
 	}
 	k.bolts[len(k.bolts)-1].floor = &taskFloor{Policy: p, watermark: late.Never, latestRow: late.Never}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
@@ -83,7 +84,9 @@ func (r *rebuilding) keepsFlushedWindows(id string) bool {
 // warnOfFlushedWindows names the bolts that revise their results, but whose former version has deleted its open windows at the end of its input.
 func (r *rebuilding) warnOfFlushedWindows() {
 	for _, c := range r.version.Components {
-		if h := r.stored(c.ID); h.ended && !h.hasFloor && c.Revision() != rowkind.Never && !r.branch[c.ID] && !r.startsEmpty(c.ID) {
+		isInnerJoin := c.Revision() == rowkind.Always && c.Config[gstorm.StreamKind] == nil
+		revises := c.Revision() != rowkind.Never && !isInnerJoin
+		if h := r.stored(c.ID); h.ended && !h.hasFloor && revises && !r.branch[c.ID] && !r.startsEmpty(c.ID) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s has deleted its open windows when its input ended, so new rows of those windows become dead letters: "+
 				"%s --write computes them from all rows, and keeps them from then on", c.ID, flag(Rebuild, shortName(c.ID))))
 		}

@@ -40,6 +40,7 @@ type Tuples struct {
 	// Option is what would let the bolt take late tuples; "": nothing.
 	Option string
 
+	policy   *Policy // nil: the watermark decides what is late
 	n        int
 	observed bool // the stream has a subscriber
 	metrics  gstorm.Metrics
@@ -56,6 +57,9 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 	l.n++
 	if l.metrics != nil {
 		l.metrics.Set("late", l.n)
+	}
+	if l.policy != nil && l.policy.At != Never {
+		by = time.UnixMilli(l.policy.At).Sub(out.EventTime())
 	}
 	if !l.observed {
 		out.Lost(&Error{eventtime.CameLate(by), l.After, l.Advice, l.Option, &values})

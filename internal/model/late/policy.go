@@ -51,6 +51,10 @@ type Policy struct {
 	Revises bool
 	// Allowed is the allowed lateness; 0: only windows that the end of the input closes are kept.
 	Allowed time.Duration
+	// Declared says that the bolt's own option has set Allowed.
+	Declared bool
+	// Filtered says that a later step can drop a second result, and leave the first.
+	Filtered bool
 	// Limit is how many closed windows, one for each key, the task keeps.
 	Limit int
 	// Restored says that the checkpoint has a floor, and so may have closed windows. Unemitted says that it may lack the results of some.
@@ -136,18 +140,29 @@ type Split string
 const (
 	SplitWindow Split = "this run has rows for a window that the end of an earlier run's input has closed, so the window gets a second, partial result"
 	SplitJoin   Split = "this run has rows within the join's interval of an earlier run, at whose end the join has deleted its rows, so matches can be missing"
+	splitFilter Split = "this run has rows for a window that the end of an earlier run's input has emitted, and its row stays in the table if the new result fails the filter"
 )
 
 // WarnOfSplit is called when a row is taken although Splits holds.
 func (p *Policy) WarnOfSplit(s Split) {
 	if !p.warnedOfSplit {
 		p.warnedOfSplit = true
-		p.Warn(string(s) + ": run the job with --catch-up, which closes nothing")
+		p.Warn(string(s) + ": run the job with --catch-up, which closes nothing, or see the option for allowed lateness in the manual")
+	}
+}
+
+// Reopened is called when a row changes a window that was emitted.
+func (p *Policy) Reopened() {
+	if p.Filtered {
+		p.WarnOfSplit(splitFilter)
 	}
 }
 
 // Corrected counts a result that replaces an earlier one.
-func (p *Policy) Corrected() { p.corrections++ }
+func (p *Policy) Corrected() {
+	p.corrections++
+	p.Reopened()
+}
 
 // Corrections returns their number; 0 for nil.
 func (p *Policy) Corrections() uint64 {
@@ -166,6 +181,9 @@ func (p *Policy) Explain(l *Tuples, option string) {
 		l.Option = option
 		return
 	}
-	l.After = "its allowed lateness had ended"
-	l.Advice = fmt.Sprintf("--rebuild with --write adds such rows, and %s or %s takes further ones", option, gstorm.TimeLateness)
+	if !p.Declared {
+		option = gstorm.TimeLateness
+	}
+	l.After, l.policy = "its allowed lateness had ended", p
+	l.Advice = fmt.Sprintf("--rebuild with --write adds such rows, and a longer time in %s takes further ones", option)
 }

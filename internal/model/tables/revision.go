@@ -19,6 +19,7 @@ type revision struct {
 	level    rowkind.Revision
 	obstacle string                         // why late rows correct nothing
 	steps    map[*gstorm.Component][]string // after the bolt, with the fields of their input that identify a result
+	filters  bool                           // one of the steps does
 	problems gstorm.Problems
 }
 
@@ -131,8 +132,9 @@ func (r *revision) visitStep(c *gstorm.Component, fixed []string) {
 	filters := r.outlines[c.ID].Filters && !isFinals(c)
 	filters = filters || slices.ContainsFunc(c.Fused, func(s gstorm.Step) bool { return s.Op == "filter" || s.Op == "flat_map" })
 	if filters && !r.rows.Window.Deletes { // a delete has the whole row, and so passes if its insert has
+		r.filters = true
 		r.limit(rowkind.AfterEnd, "%s filters its results", c.ID)
-		r.object(gstorm.Warning, c, "can drop a corrected result, whose earlier one then stays", "that is harmless if more rows can only make a result pass; otherwise use HAVING in SQL")
+		r.object(gstorm.Warning, c, "can drop a corrected result, whose earlier one then stays", "that is harmless if more rows can only make a result pass; otherwise write it in SQL, which deletes such rows")
 	}
 	r.visit(c, kept(c, fixed))
 }
@@ -149,7 +151,9 @@ func (r *revision) visitSink(c *gstorm.Component, key, fixed []string) {
 
 // apply sets the configuration of the bolt and its steps.
 func (r *revision) apply() {
-	if r.level != rowkind.Never {
+	if r.level == rowkind.AfterEnd && (r.filters || r.rows.Window.Filters) {
+		set(r.bolt, gstorm.TimeRevises, string(rowkind.Filtered))
+	} else if r.level != rowkind.Never {
 		set(r.bolt, gstorm.TimeRevises, string(r.level))
 	}
 	if !r.corrects() {

@@ -291,6 +291,17 @@ func (t *Table) Next(prefix, deleted string) (key string, row value.Row) {
 	return key, row
 }
 
+// NextKey is Next for the whole table, without decoding the row. It returns "" if there is none.
+func (t *Table) NextKey(deleted string) (key string) {
+	if t.spilled == nil && t.hashed == nil {
+		if e := t.tree.first(); e != nil && e.Key >= deleted {
+			return e.Key
+		}
+	}
+	t.Entries("", deleted, func(e *Entry) bool { key = e.Key; return false })
+	return key
+}
+
 // Count changes how often a row is in a table that is a multiset, and returns the new number. Such entries are the number and the row.
 // A retraction of a row that is not there returns -1, and changes nothing.
 func (t *Table) Count(key string, row value.Row, sign int) int64 {

@@ -33,6 +33,7 @@ type Group struct {
 	knowsLatest bool
 
 	key     []byte
+	packed  []byte    // see retain
 	result  value.Row // of the last group
 	touched touched[value.Row]
 }
@@ -279,10 +280,10 @@ func (g *Group) Advance(c *Context, emit Emit) {
 		return
 	}
 	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, due value.Row) {
-		if key, e = "", due; g.Values.Len() > 0 || c.keeps { // nothing else needs the key
+		if key, e = "", due; g.Values.Len() > 0 { // nothing else needs the key
 			key = timeKey(end) + rest
 		}
-		if emit(result); !g.retain(c, end, key, e) {
+		if emit(result); !g.retain(c, end, rest, e) {
 			g.Values.Clear(key)
 		}
 	})

@@ -118,8 +118,8 @@ func (g *Group) latestClosed() int64 {
 	return g.latest
 }
 
-// retain keeps a group that was just emitted, and reports whether it has.
-func (g *Group) retain(c *Context, end int64, key string, e value.Row) bool {
+// retain keeps a group that was just emitted, and reports whether it has. rest follows its end in its key.
+func (g *Group) retain(c *Context, end int64, rest string, e value.Row) bool {
 	if !c.keeps || !g.Revisable || !c.corrects && c.Watermark < End {
 		return false
 	}
@@ -129,7 +129,8 @@ func (g *Group) retain(c *Context, end int64, key string, e value.Row) bool {
 	if end <= g.floor(c) {
 		return false
 	}
-	g.closed.Put(key, e)
+	g.key, g.packed = append(value.AppendInt(g.key[:0], end), rest...), value.AppendRow(g.packed[:0], e)
+	g.closed.ReplacePacked(g.key, g.packed)
 	g.latest = max(g.latest, end)
 	return true
 }
@@ -161,7 +162,7 @@ func (f *Flow) Expire(watermark int64) {
 		}
 	}
 	for _, g := range f.revisable {
-		for key, e := g.closed.First(""); e != nil; key, e = g.closed.Next("", key) {
+		for key := g.closed.NextKey(""); key != ""; key = g.closed.NextKey(key) {
 			end := value.IntAt(key) + g.Clock.Delay
 			if c.keeps && g.closed.Len() > c.lateness.Limit() && end <= watermark {
 				c.lateness.Evict(end)

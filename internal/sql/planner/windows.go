@@ -227,12 +227,14 @@ func (s *Stage) revises() (revises bool) {
 
 // OffersLateness reports whether Catalog.Lateness is not set, and would apply to an operator of the stage.
 func (s *Stage) OffersLateness() (offers bool) {
+	sorts := false // then rows are late all the same
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		group, _ := n.Operator.(*operator.Group)
 		join, _ := n.Operator.(*operator.Join)
+		sorts = sorts || n.Kind() == logical.Sort
 		offers = offers || group != nil && group.Revisable || join != nil && join.Bounds != nil
 	})
-	return offers && s.plan.Lateness == 0
+	return offers && !sorts && s.plan.Lateness == 0
 }
 
 // withRevisedWindows is withWindows for sessions, and for casts of bounds.
@@ -324,8 +326,10 @@ func (s *Stage) Window() *rowkind.Window {
 	case operator.SessionsBefore(last.Inputs[0]) != nil:
 		w.Obstacle = "it has sessions"
 	case s.Call != nil:
+		w.Filters = s.mayDropCorrection(last, group)
 		w.Most, w.Obstacle = rowkind.AfterEnd, "a function follows its windows"
 	case s.mayDropCorrection(last, group):
+		w.Filters = true
 		w.Most, w.Obstacle = rowkind.AfterEnd, "a further row could make a result fail the condition after its windows"
 	case slices.ContainsFunc(notesOf(last).layout[len(group.Key):], keepsRows):
 		w.Most, w.Obstacle = rowkind.AfterEnd, "it keeps the values of all rows"

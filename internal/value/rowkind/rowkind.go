@@ -26,6 +26,8 @@ type Window struct {
 	Obstacle string
 	// Ordered says that another operator of the bolt leaves out the rows before the watermark.
 	Ordered bool
+	// Filters says that the bolt can drop a result that it has emitted with fewer rows.
+	Filters bool
 	// Appends says that late rows only add results, as in an inner join.
 	Appends bool
 	// Deletes says that the results are changes, whose last field is Operation.
@@ -39,6 +41,7 @@ type Revision string
 const (
 	Never    Revision = ""
 	AfterEnd Revision = "after-end" // if a later run has rows for a window that only the end of the input has closed
+	Filtered Revision = "filtered"  // as AfterEnd, but a filter follows, so the first result may stay
 	WhenLate Revision = "when-late" // for a row within the allowed lateness, if the run has checkpoints
 	Always   Revision = "always"    // also without checkpoints, because the user has declared the lateness
 )

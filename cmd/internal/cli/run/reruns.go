@@ -32,7 +32,9 @@ func (e *Execution) tellOfOpenWindows(end *stats.Snapshot) {
 	all := end.Operators()
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		for _, o := range all[id] {
-			if o.Windows != nil {
+			if j := o.Join; j != nil && j.Bounded && j.Stored != [2]uint64{} {
+				e.options.say(id + " keeps " + stats.Quantity(int(j.Stored[0]+j.Stored[1]), "row") + " of a join; its last results wait until each source has later rows")
+			} else if o.Windows != nil {
 				e.options.say(id + " keeps " + describeOpen(o.Windows))
 			}
 		}
@@ -41,7 +43,9 @@ func (e *Execution) tellOfOpenWindows(end *stats.Snapshot) {
 
 func describeOpen(w *stats.OpenWindows) string {
 	text := stats.Quantity(int(w.Count), "open window")
-	if w.Count == 0 {
+	if w.Count == 0 && w.Rows == 0 { // their number is not known
+		text = "open windows"
+	} else if w.Count == 0 {
 		text = stats.Quantity(int(w.Rows), "waiting row")
 	}
 	if w.Closes.IsZero() {
