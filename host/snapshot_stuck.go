@@ -79,7 +79,7 @@ func (w *Worker) logStalls(ctx context.Context) {
 		w.env.Reports.LogBugs(time.Now().Add(-bugsLoggedAfter))
 		for _, s := range w.stuck() {
 			if time.Since(s.Since) >= stats.ReportAfter {
-				warn(subject{s.Component, false, s.Full}, s.String()+"; it is retried until it is handled, or "+gstorm.RetryMax+" makes it a dead letter",
+				warn(subject{s.Component, false, s.Full}, s.String()+"; "+w.stuckAdvice(s.Component),
 					slog.Int("attempts", s.Attempts), slog.Int("waiting", s.Waiting), slog.String("error", s.Reason))
 			}
 		}
@@ -93,4 +93,13 @@ func (w *Worker) logStalls(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// stuckAdvice says how a bolt's stuck tuple can end.
+func (w *Worker) stuckAdvice(id string) string {
+	advice := "it is retried until it is handled, or " + gstorm.RetryMax + " or gstorm failed NAME give-up makes it a dead letter"
+	if c := w.env.Plan.Component(id); c != nil && c.IsSQLFunction() {
+		advice += ". The query has made this call already, so a new WHERE does not remove it"
+	}
+	return advice
 }

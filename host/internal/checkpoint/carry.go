@@ -126,6 +126,12 @@ func (c *Coordinator) prepare(ctx context.Context, order commit.Message) error {
 
 // awaitIdle gives the tuples and the sinks of a stopping run a moment, so that the last checkpoint mostly carries nothing.
 func (c *Coordinator) awaitIdle(ctx context.Context) {
+	c.awaitTasks(ctx)
+	c.Sinks.Await(ctx, true, c.last.waits)
+	c.awaitTasks(ctx) // a sink may have emitted dead letters
+}
+
+func (c *Coordinator) awaitTasks(ctx context.Context) {
 	var delayed time.Time
 	for look := 1; ; look++ {
 		hasTime := c.Drain.UntilCarrying() > 0 || time.Since(delayed) < ending.CarryAfter // what a delaying task emits needs its moment too
@@ -139,7 +145,6 @@ func (c *Coordinator) awaitIdle(ctx context.Context) {
 			return
 		}
 	}
-	c.Sinks.Await(ctx, true, c.last.waits)
 }
 
 // freeze stops all tasks, and waits until what they have sent has arrived. It returns false if a task does not stop, or can't be stored.

@@ -98,7 +98,7 @@ func (t *Task) unanswered() (u unanswered) {
 // gather calls add with the changes that store the tuples, and returns their number. The task runs meanwhile.
 func (t *Task) gather(u unanswered, now int64, add func(state.Change)) (int, *checkpoint.Obstacle) {
 	next := t.chunks.Next()
-	if u.failing { // only then, because positions take time
+	if u.failing || !InProcess(t.Component) { // positions would slow down a healthy bolt in Go
 		next.PositionOf = t.Env.PositionOf
 	}
 	err := t.encode(u.admitted, next)

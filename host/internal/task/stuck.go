@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/sql/callrow"
 )
 
 // longestKey is how many bytes of a stuck tuple's key are shown.
@@ -147,6 +148,7 @@ func (t *Task) showStuck(key string, tuple *gstorm.Tuple, text []byte, now time.
 		Kind: stats.StuckTuple, Component: t.Component.ID, Task: t.ID, First: now,
 		Stream: deadletters.InputStream(tuple.Source.Component, tuple.Source.Stream), Key: stats.Beginning([]byte(t.Hide(key)), longestKey), Refusal: t.refusal(),
 	}
+	text = callrow.Readable(text, redelivery.SignatureOf(t.Component))
 	// Secrets are hidden first, because a shortened one would not be found. There are no values if that breaks the JSON.
 	f.Values, f.More, _ = stats.ShowValues([]byte(t.Hide(string(text))), tuple.Source.Fields)
 	return f

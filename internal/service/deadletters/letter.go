@@ -93,15 +93,4 @@ func (l *Letter) Position() (text string) {
 }
 
 // readableValues returns Values, with the row of a call by its columns.
-func (l *Letter) readableValues() json.RawMessage {
-	var arguments json.RawMessage
-	var row string
-	if len(l.Signature) == 0 || json.Unmarshal(l.Values, &[]any{&arguments, &row}) != nil {
-		return l.Values
-	}
-	text, err := json.Marshal([]any{arguments, callrow.Columns(row, l.Signature)})
-	if err != nil {
-		return l.Values
-	}
-	return text
-}
+func (l *Letter) readableValues() json.RawMessage { return callrow.Readable(l.Values, l.Signature) }

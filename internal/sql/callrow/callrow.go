@@ -53,6 +53,20 @@ func Columns(text string, signature []string) map[string]any {
 	return columns
 }
 
+// Readable returns the values of a call or its result, a JSON list, with Columns in place of the row. Others stay as they are.
+func Readable(values json.RawMessage, signature []string) json.RawMessage {
+	var arguments json.RawMessage
+	var row string
+	if len(signature) == 0 || json.Unmarshal(values, &[]any{&arguments, &row}) != nil {
+		return values
+	}
+	text, err := json.Marshal([]any{arguments, Columns(row, signature)})
+	if err != nil {
+		return values
+	}
+	return text
+}
+
 // Convert returns the row for another version of its query, or why that version can't use the call.
 func Convert(text string, from, to []string) (string, error) {
 	if from[0] != to[0] {
