@@ -20,6 +20,8 @@ type index struct {
 	skip  int   // bytes at the beginning that all keys share
 	gap   int   // bytes behind the next eight that follow from these, as the start of a window does from its end
 	probe Entry // has the key that is looked for
+
+	ascending bool // see Table.Ascending
 }
 
 type indexed struct {
@@ -96,6 +98,10 @@ func (x *index) set(e *Entry) *Entry {
 	if x.tree == nil {
 		x.tree = btree.NewBTreeGOptions(indexed.less, btree.Options{NoLocks: true})
 	}
+	if x.ascending {
+		old, _ := x.tree.Load(x.indexed(e))
+		return old.Entry
+	}
 	old, _ := x.tree.SetHint(x.indexed(e), &x.hint)
 	return old.Entry
 }
@@ -106,6 +112,12 @@ func (x *index) delete(key string) *Entry {
 		return nil
 	}
 	old, _ := x.tree.DeleteHint(x.at(key), &x.hint)
+	return old.Entry
+}
+
+// popFirst removes the entry with the lowest key and returns it. There must be one.
+func (x *index) popFirst() *Entry {
+	old, _ := x.tree.PopMin()
 	return old.Entry
 }
 

@@ -50,7 +50,7 @@ func (s *Store) Resident() (all, pending int64) {
 			t.mean += (float64(t.sizeOf(t.Sample())) - t.mean) / float64(t.sampled)
 		}
 		all += int64(float64(n) * t.mean)
-		pending += int64(float64(len(t.dirty))*t.mean) + int64(len(t.deleted))*entryBytes
+		pending += int64(float64(len(t.dirty))*t.mean) + int64(len(t.deleted)+len(t.expired))*entryBytes
 	}
 	if !s.tracked {
 		pending = all

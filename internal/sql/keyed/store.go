@@ -86,6 +86,9 @@ func (s *Store) Changes(put func(table int, key string, stored []byte)) (rest []
 		for key := range t.deleted {
 			put(i, key, nil)
 		}
+		for _, key := range t.expired {
+			put(i, key, nil)
+		}
 		if t.Packs {
 			rest = slices.Grow(rest, len(t.dirty))
 		}
@@ -96,7 +99,7 @@ func (s *Store) Changes(put func(table int, key string, stored []byte)) (rest []
 				put(i, e.Key, s.encode(e))
 			}
 		}
-		t.dirty, t.deleted = make([]*Entry, 0, len(t.dirty)), nil
+		t.dirty, t.deleted, t.expired = make([]*Entry, 0, len(t.dirty)), nil, nil
 	}
 	s.tracked = true
 	return rest

@@ -23,6 +23,7 @@ type Table struct {
 
 	dirty   []*Entry        // changed since the last checkpoint
 	deleted map[string]bool // keys that the last checkpoint has
+	expired []string        // likewise; see ExpireFirst
 
 	objects objectCodec // nil: its entries are rows
 	spilled *spilled    // nil: all entries are in memory
@@ -225,6 +226,9 @@ func (t *Table) Unordered() { t.Partition(wholeKeys) }
 // SetGap says, before the table has entries, how many bytes after the first eight of a key follow from these. Comparisons skip them.
 func (t *Table) SetGap(bytes int) { t.tree.gap = bytes }
 
+// Ascending says that most new keys are above all others.
+func (t *Table) Ascending() { t.tree.ascending = true }
+
 func (t *Table) partitioned() bool { return t.hashed != nil && t.hashed.columns != wholeKeys }
 
 // order moves the entries of partitions into the tree, so that they spill in the order in which the disk has them.
@@ -300,6 +304,23 @@ func (t *Table) NextKey(deleted string) (key string) {
 	}
 	t.Entries("", deleted, func(e *Entry) bool { key = e.Key; return false })
 	return key
+}
+
+// ExpireFirst deletes the first entry, given its key, which is never put again. It is faster than Put, and can't be undone.
+func (t *Table) ExpireFirst(key string) {
+	if t.spilled != nil || t.hashed != nil {
+		t.Set(key, nil)
+		return
+	}
+	old := t.tree.popFirst()
+	t.uncache(old)
+	if t.version++; !t.Store.tracked {
+		return
+	}
+	if old.stored {
+		old.stored, t.expired = false, append(t.expired, key)
+	}
+	t.track(key, old, nil)
 }
 
 // Count changes how often a row is in a table that is a multiset, and returns the new number. Such entries are the number and the row.

@@ -48,6 +48,7 @@ func (f *Flow) prepareRevisions() {
 		if g, is := n.Operator.(*Group); is && g.Revisable {
 			g.closed = f.store.NewTable()
 			g.closed.Packs = true
+			g.closed.Ascending()
 			g.closed.SetGap(g.gap())
 			if windows := WindowsBefore(n.Inputs[0]); windows != nil {
 				windows.revised = g
@@ -170,7 +171,7 @@ func (f *Flow) Expire(watermark int64) {
 			if end > watermark || c.keeps && end > c.lateness.Floor() {
 				break
 			}
-			g.closed.Put(key, nil)
+			g.closed.ExpireFirst(key)
 			g.Values.Clear(key)
 			f.store.Commit()
 		}
