@@ -141,6 +141,8 @@ const (
 	TimeLatenessWindows = "gstorm.time.lateness.windows"
 	// TimeRevises says when a bolt emits the result of a window again: "after-end", "filtered", "when-late" or "always". gstorm sets it.
 	TimeRevises = "gstorm.time.revises"
+	// NetChanges has a query emit the net changes of its aggregates, and not each one. gstorm sets it if all consumers keep a table.
+	NetChanges = "gstorm.stream.net.changes"
 	// StreamKind is "table" if the rows of a component's default stream replace earlier ones. gstorm sets it.
 	StreamKind = "gstorm.stream.kind"
 	// StreamKey has the fields that identify a row of such a table, if they are known. gstorm sets it.

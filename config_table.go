@@ -90,6 +90,8 @@ var keySections = []keySection{
 			meaning: "closed windows, one for each key, that a task keeps for late rows"},
 		{name: TimeRevises, takes: name, unset: "never",
 			meaning: "when a bolt emits the result of a window again; gstorm sets it"},
+		{name: NetChanges, takes: boolean, unset: "by the consumers",
+			meaning: "a query emits only the [net changes](docs/guides/sql.md#net-changes) of its aggregates"},
 		{name: TimeIdle, takes: secondsAboveZero, defaultValue: 30,
 			meaning: "seconds without a tuple after which a spout task is idle and no longer holds the watermark back"},
 		{name: TimeAhead, takes: amount, defaultValue: 600,

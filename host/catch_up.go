@@ -51,8 +51,7 @@ func (w *Worker) hasLastResults() bool {
 	if !w.env.CatchUp {
 		return w.env.Watermarks.Ended()
 	}
-	owes := func(t *task.Task) bool { return t.Defers.Load() || t.Memory.Timers.Left() }
-	return w.env.Watermarks.Settled() && !slices.ContainsFunc(w.env.Own, owes) && w.env.Watermarks.Settled()
+	return w.env.Watermarks.Settled() && !slices.ContainsFunc(w.env.Own, (*task.Task).OwesResults) && w.env.Watermarks.Settled()
 }
 
 // stopCaughtUp stops a run that catches up, unless it is stopping already.

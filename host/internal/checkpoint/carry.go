@@ -133,11 +133,13 @@ func (c *Coordinator) awaitIdle(ctx context.Context) {
 
 func (c *Coordinator) awaitTasks(ctx context.Context) {
 	var delayed time.Time
+	began := time.Now()
 	for look := 1; ; look++ {
 		hasTime := c.Drain.UntilCarrying() > 0 || time.Since(delayed) < ending.CarryAfter // what a delaying task emits needs its moment too
+		mayFlush := time.Since(began) < ending.CarryAfter && c.Tasks.Defers()
 		if c.Tasks.DelaysStop() {
 			delayed = time.Now()
-		} else if !hasTime || c.Tasks.Busy() == nil {
+		} else if !hasTime || !mayFlush && c.Tasks.Busy() == nil {
 			break
 		}
 		c.Tasks.AskToFlush()

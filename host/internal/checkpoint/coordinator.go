@@ -45,6 +45,8 @@ type Tasks interface {
 	Begin()
 	// Busy returns a task that has tuples or open trees; nil: there is none.
 	Busy() *Obstacle
+	// Defers reports whether a query has results that it emits when its input pauses.
+	Defers() bool
 	// DelaysStop reports whether a stopping run has to wait longer than usual for a task.
 	DelaysStop() bool
 	// UnclosedStage returns the first stage, from 1, with a bolt that must close before the last checkpoint of a stop; 0: there is none.

@@ -102,9 +102,6 @@ func (b *nativeBolt) advanceToEnd(ctx context.Context) {
 
 // noteDeferred sets task.Task.Defers.
 func (b *nativeBolt) noteDeferred() {
-	if !b.Env.CatchUp {
-		return
-	}
 	if query, is := b.bolt.(interface{ Defers() bool }); is {
 		b.Defers.Store(query.Defers())
 	}

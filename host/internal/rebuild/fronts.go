@@ -83,7 +83,7 @@ func (r *Rebuild) frontOf(t *task.Task, in front) front {
 	}
 	target, _ := r.watermarkOf(c)
 	// An answer can make a timer due, and a due timer begins a tree.
-	settled := in.settled && trees.Advanced() >= target && trees.Pending() == 0 && !t.Memory.Timers.Left() && trees.Pending() == 0
+	settled := in.settled && trees.Advanced() >= target && trees.Pending() == 0 && !t.OwesResults() && trees.Pending() == 0
 	return front{trees.ReportTime(false).Low, settled}
 }
 

@@ -75,6 +75,14 @@ func (t *Task) AwaitsLastTicks() bool {
 	return t.Habits().Heartbeats && handled < t.LastTick.Load()
 }
 
+// OwesResults reports whether the bolt will emit more for the input that it has acked, at the current watermark.
+func (t *Task) OwesResults() bool { return t.Defers.Load() || t.Memory.Timers.Left() }
+
+// Defers implements checkpoint.Tasks.
+func (w *Env) Defers() bool {
+	return slices.ContainsFunc(w.Own, func(t *Task) bool { return t.Defers.Load() && !t.Over() })
+}
+
 // DelaysStop implements checkpoint.Tasks.
 func (w *Env) DelaysStop() bool { return slices.ContainsFunc(w.Own, (*Task).delaysStop) }
 

@@ -100,7 +100,7 @@ type Task struct {
 	Process         CurrentProcess
 	Initializing    func() bool       // reports whether the bolt's process may still be initializing; nil for Go code
 	Background      *background.Group // background work of a Go component; nil before it is opened
-	Defers          atomic.Bool       // with Env.CatchUp: the bolt will emit more for the input that it has acked
+	Defers          atomic.Bool       // the bolt will emit more for the input that it has acked
 	Called          atomic.Int64      // when the spout's current call began, by the worker's clock; 0: it is in none
 	Call            CurrentCall
 	SlowCalls       atomic.Uint64 // successful calls of a bolt in Go that took slowTuple or longer

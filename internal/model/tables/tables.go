@@ -57,7 +57,7 @@ func set(c *gstorm.Component, key string, value any) {
 	c.Config = c.Config.Merge(gstorm.Config{key: value})
 }
 
-// Settle sets gstorm.StreamKind, gstorm.StreamKey and gstorm.TimeRevises, and gstorm.OrderKey for the steps after a window that late rows
+// Settle sets gstorm.StreamKind, gstorm.StreamKey, gstorm.NetChanges and gstorm.TimeRevises, and gstorm.OrderKey for the steps after a window that late rows
 // correct. It is called after gstorm.Topology.SettleBuiltins, and returns the mistakes. It replaces the maps of components, but changes none.
 func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	g := newGraph(t, builtins)
@@ -83,8 +83,35 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 		if rows.Table {
 			g.markTable(c, rows.Key)
 		}
+		if rows.Nets {
+			g.decideNetChanges(c)
+		}
 	}
 	return problems
+}
+
+// netTick is the seconds between the ticks at which a query with net changes notices that its input pauses.
+const netTick = 0.1
+
+// decideNetChanges turns them on for a query whose single changes nobody sees, unless the user has decided.
+func (g *graph) decideNetChanges(c *gstorm.Component) {
+	nets, isSet, _ := g.configOf(c).Bool(gstorm.NetChanges) // validation reports an error
+	if nets || !isSet && g.onlyFeedsTables(c) {
+		set(c, gstorm.NetChanges, true)
+		set(c, gstorm.TopologyTickFreq, netTick)
+	}
+}
+
+func (g *graph) onlyFeedsTables(c *gstorm.Component) bool {
+	seesChanges := func(s subscription) bool {
+		if _, isKeyed := SinkKey(s.to); isKeyed {
+			return len(g.resultsOf(s.to)) > 0
+		}
+		addsKey := s.to.Outputs[gstorm.DefaultStream].Fields.Contains(rowkind.MessageKey) && has(s.to, trait.Pure) && len(s.to.Inputs) == 1
+		return !addsKey || !g.onlyFeedsTables(s.to)
+	}
+	consumers := g.resultsOf(c)
+	return len(consumers) > 0 && !slices.ContainsFunc(consumers, seesChanges)
 }
 
 // markTable declares the default stream of a component a table, and those of the steps that pass its rows on.

@@ -33,16 +33,16 @@ func init() {
 	)
 }
 
-// setPace gives the window functions from n down a pace. With nil they defer nothing.
-func setPace(n *operator.Node, pace *operator.Pace) {
+// setDeferral gives the window functions from n down a deferral. With nil they defer nothing.
+func setDeferral(n *operator.Node, deferral *operator.Deferral) {
 	if o, is := n.Operator.(*operator.Analytic); is {
-		o.Pace = operator.Pace{Rows: math.MaxInt32}
-		if pace != nil {
-			o.Pace = *pace
+		o.Deferral = operator.Deferral{Urgent: true, Rows: math.MaxInt32}
+		if deferral != nil {
+			o.Deferral = *deferral
 		}
 	}
 	for _, input := range n.Inputs {
-		setPace(input, pace)
+		setDeferral(input, deferral)
 	}
 }
 
@@ -127,7 +127,7 @@ func TestWindowFunctionsEqualDuckDBAfterEveryRow(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 21))
 		ours, theirs := randomOrdered(r)
 		q := start(t, draftOf(ours).statements()...)
-		q.pace = pick(r, nil, &operator.Pace{Portion: r.IntN(4)}, &operator.Pace{Rows: 4 + r.IntN(16)})
+		q.deferral = pick(r, nil, &operator.Deferral{Urgent: true, Portion: r.IntN(4)}, &operator.Deferral{Urgent: true, Rows: 4 + r.IntN(16)})
 		q.restart()
 		statements, inputs := slices.Clone(orderedTables), q.plan.Stages[0].Inputs
 		unseen := pick(r, 0, 0, 35) // so that long partitions are new
@@ -138,10 +138,10 @@ func TestWindowFunctionsEqualDuckDBAfterEveryRow(t *testing.T) {
 				t.Fatalf("seed %d: %s: %v", seed, ours, err)
 			}
 			pick(r, q.restart, q.checkpoint, func() {}, func() {})()
-			if q.pace != nil && (i < unseen || r.IntN(2) == 0) {
+			if q.deferral != nil && (i < unseen || r.IntN(2) == 0) {
 				continue
 			}
-			if q.pace != nil {
+			if q.deferral != nil {
 				q.advance(operator.Beginning)
 			}
 			want, err := duck(append(statements, theirs)...)
@@ -163,7 +163,7 @@ func TestWindowFunctionsOfSeveralTasksGiveTheResultOfOne(t *testing.T) {
 
 		d := draftOf("SELECT * FROM (" + query + ") UNION ALL SELECT * FROM (" + query + ") WHERE false") // without a key
 		prompt := &hosted{T: t, draft: d, state: checkpoint{}}
-		deferring := &hosted{T: t, draft: d, state: checkpoint{}, pace: &operator.Pace{Rows: pick(r, 0, r.IntN(8)), Portion: r.IntN(3)}}
+		deferring := &hosted{T: t, draft: d, state: checkpoint{}, deferral: &operator.Deferral{Urgent: true, Rows: pick(r, 0, r.IntN(8)), Portion: r.IntN(3)}}
 		rescale := func() { deferring.rescale(pick(r, 1, 2, 3)) }
 		prompt.rescale(1)
 		rescale()
@@ -186,7 +186,7 @@ func TestFinalResultsEqualThoseThatUpdate(t *testing.T) {
 		r := rand.New(rand.NewPCG(uint64(seed), 23))
 		d := draftOf(narrow + "SELECT * FROM (" + randomQuery(r, seed%2) + ") UNION ALL SELECT count(*), 0 FROM a") // it updates, without a key
 		updating := &hosted{T: t, draft: d, state: checkpoint{}}
-		final := &hosted{T: t, draft: d, state: checkpoint{}, pace: &operator.BoundedPace, final: true}
+		final := &hosted{T: t, draft: d, state: checkpoint{}, deferral: &operator.BoundedDeferral, final: true}
 		updating.rescale(1)
 		final.rescale(pick(r, 1, 3))
 		tuples := updating.randomTuples(r, new(int64), 60-seed%2*40)
@@ -339,8 +339,9 @@ func TestAFrameThatOverflowsOnlyLosesItsOwnRow(t *testing.T) {
 
 func TestAPartitionIsEmittedBeforeItExpires(t *testing.T) {
 	q := start(t, "SET 'table.exec.state.ttl' = '1 s'", "CREATE TABLE t (k BIGINT)", "SELECT count(DISTINCT k) OVER (PARTITION BY k) FROM t")
-	q.pace = &operator.BoundedPace
+	q.deferral = &operator.BoundedDeferral
 	q.restart()
+	q.flow.SetPace(operator.BoundedPace)
 	if _, err := q.push("t", 1, operator.Beginning, int64(7)); err != nil {
 		t.Fatal(err)
 	}

@@ -278,8 +278,11 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 		if c.declaresTypes {
 			options[gstorm.TypesOption] = true
 		}
-		if c.add(gstorm.BoltKind, own, Builtin, options, s.At).Inputs = inputs; stage.Call != nil {
+		bolt := c.add(gstorm.BoltKind, own, Builtin, options, s.At)
+		if bolt.Inputs = inputs; stage.Call != nil {
 			calls[i] = c.function(own, stage, orderKeys[i])
+		} else if c.nets != nil {
+			bolt.Config = gstorm.Config{gstorm.NetChanges: *c.nets}
 		}
 	}
 	c.divide(first, s, p)

@@ -54,7 +54,7 @@ func (c *calling) become(statements []string) {
 			c.check(k.RestoreState(key, stored))
 		}
 		k.flow.Borrow()
-		setPace(k.stage.Root, nil)
+		setDeferral(k.stage.Root, nil)
 		c.stages[i] = k
 	}
 	c.statements, c.plan = statements, c.stages[1].plan

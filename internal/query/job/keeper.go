@@ -32,6 +32,8 @@ type keeper struct {
 	stale        bool     // keys may have expired while the query was stopped, so time has to pass before the first row
 	converts     bool     // its state is only read for another version
 	restored     bool
+	nets         bool // see gstorm.NetChanges
+	stepped      bool
 	stored       []operator.Stored // see storedTables
 	disk         *spill.Disk
 	checkpointed bool
@@ -43,14 +45,27 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 		return fmt.Errorf("outside of a worker of gstorm, a query with state has one task, not %d", task.Tasks)
 	}
 	k.late.Open(task)
+	k.nets, _, _ = task.Config.Bool(gstorm.NetChanges) // it was validated
 	k.useLateness()
+	k.usePace()
 	k.log = task.Logger
 	k.latest = time.UnixMilli(1)
 	return k.query.Open(ctx, task)
 }
 
 // Stepped tells the bolt that it runs in a test harness, where each tick is a pause of the input.
-func (k *keeper) Stepped() { k.flow.Hurry() }
+func (k *keeper) Stepped() {
+	k.stepped = true
+	k.usePace()
+}
+
+func (k *keeper) usePace() {
+	pace := k.stage.Pace((k.nets || k.stage.Final) && !k.stepped)
+	if k.stepped && pace.Interval > 0 {
+		pace.Quiet = 0
+	}
+	k.flow.SetPace(pace)
+}
 
 // Defers tells the host whether a later tick or watermark emits results of the input so far.
 func (k *keeper) Defers() bool {
@@ -124,7 +139,8 @@ func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector)
 // Tick implements gstorm.Ticker.
 func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 	k.reportErrors(out)
-	if !k.plan.Ticks && !k.stage.Defers && !k.policy.Corrects() {
+	mayDefer := k.stage.Defers || k.stage.Nets || k.policy.Corrects()
+	if !k.plan.Ticks && !mayDefer {
 		return nil
 	}
 	loading := k.tables.loading()

@@ -79,7 +79,7 @@ func (k *keeper) Operators() []stats.Operator {
 
 // declareRows adds to the outline of a stage whether its rows are a table, and when its windows can be revised.
 func declareRows(outline *gstorm.Outline, p *planner.Plan, stage *planner.Stage) {
-	outline.Rows = rowkind.Outline{Filters: stage.Filters(), Window: stage.Window()}
+	outline.Rows = rowkind.Outline{Filters: stage.Filters(), Window: stage.Window(), Nets: stage.Nets && stage.Call == nil}
 	if stage.Call == nil {
 		if outline.Rows.Table = p.Updating; p.Key != nil {
 			outline.Rows.Key = append([]string{}, keyNames(p)...)

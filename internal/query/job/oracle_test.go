@@ -111,7 +111,7 @@ type running struct {
 	result     []value.Row
 	now        int64
 	lost       []error
-	pace       *operator.Pace // see setPace
+	deferral   *operator.Deferral // see setDeferral
 	steps      int
 }
 
@@ -130,7 +130,7 @@ func (r *running) open() {
 	}
 	r.flow = operator.NewFlow(r.plan.Stages[0].Root, r.plan.Store, r.plan.Context)
 	r.flow.Borrow()
-	setPace(r.plan.Stages[0].Root, r.pace)
+	setDeferral(r.plan.Stages[0].Root, r.deferral)
 	r.plan.Store.SpillTo((&spilltest.Store{}).Disk(), true)
 }
 

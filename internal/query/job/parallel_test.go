@@ -28,11 +28,12 @@ import (
 type hosted struct {
 	*testing.T
 	draft
-	ordered bool
-	pace    *operator.Pace // see setPace
-	final   bool           // see asFinal
-	state   checkpoint
-	tasks   []*hostedTask
+	ordered  bool
+	deferral *operator.Deferral // see setDeferral
+	pace     *operator.Pace     // nil: that of the stage
+	final    bool               // see asFinal
+	state    checkpoint
+	tasks    []*hostedTask
 
 	mu                sync.Mutex
 	results, problems []string
@@ -101,7 +102,7 @@ func (h *hosted) rescale(n int) {
 	for index := range n {
 		k, err := versionOf(statements, 0).open()
 		h.must(err)
-		setPace(k.stage.Root, h.pace)
+		setDeferral(k.stage.Root, h.deferral)
 		task := &hostedTask{host: h, bolt: k}
 		task.out, k.converts = gstorm.NewCollector(task), false
 		if n > 1 {
@@ -113,6 +114,9 @@ func (h *hosted) rescale(n int) {
 		}
 		k.SpillTo((&spilltest.Store{}).Disk(), true)
 		h.must(k.Open(h.Context(), context))
+		if h.pace != nil {
+			k.flow.SetPace(*h.pace)
+		}
 		for key, stored := range h.state {
 			h.must(k.RestoreState(key, stored))
 		}
@@ -304,7 +308,12 @@ func TestStateOfFormat1IsDividedAmongTasks(t *testing.T) {
 	}
 }
 
-func TestUpdatingResultsOfSeveralTasksEqualDuckDB(t *testing.T) {
+func TestUpdatingResultsOfSeveralTasksEqualDuckDB(t *testing.T) { equalsDuckDBInTasks(t, false) }
+
+// TestNetChangesEqualDuckDB: flushes come at random moments, with spilled state, and with restarts before and within them.
+func TestNetChangesEqualDuckDB(t *testing.T) { equalsDuckDBInTasks(t, true) }
+
+func equalsDuckDBInTasks(t *testing.T, nets bool) {
 	t.Parallel()
 	duck := startDuck(t)
 	if _, err := duck("PRAGMA disable_optimizer"); err != nil { // see duck.unoptimized
@@ -316,9 +325,21 @@ func TestUpdatingResultsOfSeveralTasksEqualDuckDB(t *testing.T) {
 		h := &hosted{T: t, draft: draftOf(narrow + "SELECT count(*) AS n, k, v FROM (" + query + ") GROUP BY k, v"), state: checkpoint{}}
 		statements := []string{"CREATE OR REPLACE TABLE a (k BIGINT, v BIGINT)", "CREATE OR REPLACE TABLE b AS FROM a", "CREATE OR REPLACE TABLE changing AS FROM a"}
 		for _, i := range r.Perm(4) {
-			h.rescale([]int{1, 2, 3, 7}[i])
+			restart := func() {
+				h.pace = &operator.Pace{Nets: nets && r.IntN(5) > 0}
+				h.rescale([]int{1, 2, 3, 7}[i])
+			}
+			restart()
 			tuples := h.randomTuples(r, &id, 5)
-			h.push(tuples, 2)
+			if h.push(tuples, 2); nets {
+				i = r.IntN(4)
+				pick(r, restart, h.checkpoint)()
+				more := h.randomTuples(r, &id, r.IntN(9))
+				h.push(more, 2)
+				tuples = append(tuples, more...)
+				pick(r, restart, h.evict)()
+				h.advance(1, pick(r, restart, h.evict))
+			}
 			for _, tuple := range tuples {
 				statements = append(statements, h.statementsOf(tuple)...)
 			}

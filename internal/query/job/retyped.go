@@ -104,6 +104,7 @@ func (k *keeper) useFormerTypes() {
 	k.flow = operator.NewFlow(k.stage.Root, k.plan.Store, k.plan.Context)
 	k.flow.Observe()
 	k.useLateness()
+	k.usePace()
 	k.former, k.stored = nil, nil
 	if k.emitRow != nil {
 		k.EmitBy(k.emitRow)

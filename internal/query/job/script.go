@@ -32,6 +32,7 @@ type script struct {
 	// declarations are the statements so far, each as the bolt sql gets it.
 	declarations []declaration
 	// declaresTypes is set by typesOption.
+	nets          *bool // see miniBatchOption; nil: the consumers decide
 	declaresTypes bool
 	// parallelism is that of parallelismOption; 0: it is not set.
 	parallelism int
@@ -127,6 +128,17 @@ func (s *script) free(name syntax.Name) string {
 	return key
 }
 
+// miniBatchOption is the setting of SET for gstorm.NetChanges, as Flink calls it.
+const miniBatchOption = "table.exec.mini-batch.enabled"
+
+func truth(o syntax.Option) bool {
+	text := fmt.Sprint(o.Value)
+	if text != "true" && text != "false" {
+		syntax.Fail(o.Name.At, "'%s' is 'true' or 'false'", o.Name.Text)
+	}
+	return text == "true"
+}
+
 func (s *script) set(o syntax.Option) {
 	if o.Name.Text == dialectOption {
 		if o.Value != "standard" {
@@ -135,11 +147,11 @@ func (s *script) set(o syntax.Option) {
 		return
 	}
 	if o.Name.Text == typesOption {
-		text := fmt.Sprint(o.Value)
-		if text != "true" && text != "false" {
-			syntax.Fail(o.Name.At, "'%s' is 'true' or 'false'", typesOption)
-		}
-		s.declaresTypes = text == "true"
+		s.declaresTypes = truth(o)
+		return
+	}
+	if o.Name.Text == miniBatchOption {
+		s.nets = new(truth(o))
 		return
 	}
 	if o.Name.Text == reorderOption {
@@ -158,8 +170,8 @@ func (s *script) set(o syntax.Option) {
 		return
 	}
 	if o.Name.Text != ttlOption {
-		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s', '%s', '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
-			o.Name.Text, ttlOption, latenessOption, parallelismOption, reorderOption, typesOption, dialectOption)
+		syntax.Fail(o.Name.At, "the setting %s is not supported: SET only knows '%s', '%s', '%s', '%s', '%s', '%s' and '%s'. gstorm run --set takes the keys of a topology's configuration",
+			o.Name.Text, ttlOption, latenessOption, miniBatchOption, parallelismOption, reorderOption, typesOption, dialectOption)
 	}
 	s.catalog.TTL = length(o)
 }

@@ -189,6 +189,11 @@ func (u *Upgrade) Finish(put func(key string, value json.RawMessage)) error {
 	if err != nil {
 		return err
 	}
+	var failed error
+	flushed := old.FlushGroups(func(err error) { failed = err })
+	if failed != nil {
+		return fmt.Errorf("a deferred result of the former version can't be computed, so this edit needs a rebuild: %w", failed)
+	}
 	_, lacking := old.ErrorRows()
 	if lacking != nil && u.Moves { // the new version might compute the row, and retract what was never added
 		return fmt.Errorf("its state lacks a row that can't be computed, so this edit needs a rebuild: %w", lacking)
@@ -200,13 +205,14 @@ func (u *Upgrade) Finish(put func(key string, value json.RawMessage)) error {
 	if err != nil {
 		return err
 	}
-	if old.Correcting() && !u.To.Plan.Updating {
+	for old.Correcting() { // those of an earlier edit
+		flushed = append(flushed, old.NextCorrection()...)
+	}
+	if len(flushed) > 0 && !u.To.Plan.Updating {
 		return errors.New("the former version has not finished correcting its result")
 	}
-	for !u.Fills && old.Correcting() { // the target lacks those of an earlier edit
-		for _, c := range old.NextCorrection() {
-			before = append(before, operator.Change{Row: c.Row, Sign: -c.Sign})
-		}
+	for i := 0; i < len(flushed) && !u.Fills; i++ { // the target lacks them
+		before = append(before, operator.Change{Row: flushed[i].Row, Sign: -flushed[i].Sign})
 	}
 	next.flow.Correct(before, after, u.Result.From, u.To.Plan.Key)
 	next.format = u.format

@@ -25,7 +25,7 @@ type Analytic struct {
 	// Stale has the first and last changed key of each deferred partition, and whether all of its rows were new. Deleted has the results of its retracted rows.
 	Stale, Deleted *Table
 	TTL            *TTL
-	Pace           Pace
+	Deferral       Deferral
 
 	summarizes  bool
 	key, record []byte
@@ -69,7 +69,6 @@ func (o *Analytic) Apply(c *Context, _ int, changes []Change) (result []Change) 
 		}
 		o.store(c, partition, change, edits[partition])
 	}
-	o.Pace.active = true
 	for _, partition := range partitions {
 		e := edits[partition]
 		if e.keys == nil {
@@ -159,10 +158,10 @@ type update struct {
 
 // atOnce updates the results around some sorted keys. It returns false, and changes nothing, if that is to be deferred.
 func (u *update) atOnce(keys []string) bool {
-	if u.Pace.Rows == 0 || u.Stale.Get(alwaysDue+u.partition) != nil {
+	if u.Deferral.Rows == 0 || u.Stale.Get(alwaysDue+u.partition) != nil {
 		return false
 	}
-	u.left = u.Pace.Rows + len(keys)
+	u.left = u.Deferral.Rows + len(keys)
 	u.summarize()
 	if !u.compute(keys[0], keys[len(keys)-1]) && !u.computeApart(keys) {
 		return false
@@ -176,7 +175,7 @@ func (u *update) computeApart(keys []string) bool {
 	if len(keys) == 1 || u.summary != nil {
 		return false
 	}
-	u.left = u.Pace.Rows
+	u.left = u.Deferral.Rows
 	for i, key := range keys {
 		u.below = ""
 		if i+1 < len(keys) {

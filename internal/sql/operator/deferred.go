@@ -8,7 +8,8 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// If each row of the input changes all results so far, emitting every change takes quadratic time. This file defers such changes.
+// If each row of the input changes all results so far, emitting every change takes quadratic time. This file defers such changes of
+// window functions to a flush; see net_changes.go.
 
 // alwaysDue begins keys that Table.Due takes in portions, although they have no time.
 var alwaysDue = timeKey(0)
@@ -16,52 +17,22 @@ var alwaysDue = timeKey(0)
 // finalPortion is after how many rows the end of the input leaves the flow Behind. That bounds the memory, and shows the host progress.
 const finalPortion = 8192
 
-// Pace says when an Analytic emits. The end of the input always ends a deferral.
-type Pace struct {
+// Deferral says which changes of an Analytic wait for a flush.
+type Deferral struct {
 	// Rows is how many stored rows a change may read without being deferred.
 	Rows int
-	// Quiet is after how many microseconds without input the deferred changes are emitted.
-	Quiet int64
-	// Rest also has them emitted while there is input: so many microseconds after the last time, for each row that was read again then. 0: they are not.
-	Rest int64
 	// Portion is about how many rows one Advance computes, unless a partition has earlier results; 0: there is no limit.
 	Portion int
-
-	active       bool // there was input since the last Advance
-	input, ready int64
-	reread       int
+	// Urgent has each Advance emit them.
+	Urgent bool
 }
 
-// The paces for an input that does not end, for one that does, and for the table of a lookup, which has to be complete before time passes.
+// The deferrals for an input that does not end, for one that does, and for the table of a lookup, which has to be complete before time passes.
 var (
-	EndlessPace = Pace{Rows: 256, Quiet: value.Second / 2, Rest: 20}
-	BoundedPace = Pace{Quiet: 3 * value.Second, Portion: finalPortion}
-	LookupPace  = Pace{Rows: 256}
+	EndlessDeferral = Deferral{Rows: 256}
+	BoundedDeferral = Deferral{Portion: finalPortion}
+	LookupDeferral  = Deferral{Rows: 256, Urgent: true}
 )
-
-func (p *Pace) isDue(c *Context) bool {
-	if p.active {
-		p.active, p.input = false, c.Now
-	}
-	return c.Watermark >= End || c.Now-p.input >= p.Quiet || p.Rest > 0 && c.Now >= p.ready
-}
-
-// Hurry has each Advance emit the deferred changes of an input that does not end.
-func (f *Flow) Hurry() {
-	for _, n := range f.nodes {
-		if o, is := n.Operator.(*Analytic); is && o.Pace.Rest > 0 {
-			o.Pace.Quiet = 0
-		}
-	}
-}
-
-// Defers reports whether there are changes that a later Advance emits without further input.
-func (f *Flow) Defers() bool {
-	return f.context.corrects && f.hasCorrections() || slices.ContainsFunc(f.nodes, func(n *Node) bool {
-		o, is := n.Operator.(*Analytic)
-		return is && o.Stale.Len() > 0
-	})
-}
 
 // postpone notes the changes of a partition for Advance.
 func (o *Analytic) postpone(c *Context, partition string, e *edited) {
@@ -72,7 +43,7 @@ func (o *Analytic) postpone(c *Context, partition string, e *edited) {
 	key, first, last := alwaysDue+partition, e.keys[0], e.keys[len(e.keys)-1]
 	switch old := o.Stale.Get(key); {
 	case old == nil:
-		o.Stale.Put(key, value.Row{first, last, o.Pace.Portion > 0 && e.deleted == nil && o.isNew(partition)})
+		o.Stale.Put(key, value.Row{first, last, o.Deferral.Portion > 0 && e.deleted == nil && o.isNew(partition)})
 	case first < old[0].(string) || last > old[1].(string):
 		o.Stale.Put(key, value.Row{min(first, old[0].(string)), max(last, old[1].(string)), old[2]})
 	}
@@ -90,7 +61,7 @@ func (o *Analytic) isNew(partition string) bool {
 
 // Advance implements Timed.
 func (o *Analytic) Advance(c *Context, emit Emit) {
-	if p := &o.Pace; o.Stale.Len() > 0 && p.isDue(c) {
+	if p := &o.Deferral; p.Urgent || c.pacer.flushing {
 		rows := 0
 		o.Stale.Due(0, func(_ int64, partition string, keys value.Row) {
 			rows += o.catchUp(c, partition, keys, keys[2] == true && p.Portion > 0, emit)
@@ -98,9 +69,6 @@ func (o *Analytic) Advance(c *Context, emit Emit) {
 				o.Stale.Store.LimitPortion(0)
 			}
 		})
-		if o.Stale.Len() == 0 {
-			p.ready, p.reread = c.Now+p.Rest*int64(p.reread), 0
-		}
 	}
 	o.TTL.each(c, func(partition string) {
 		if keys := o.Stale.PutEntry(alwaysDue+partition, nil); keys != nil {
@@ -130,7 +98,7 @@ func (o *Analytic) catchUp(c *Context, partition string, keys value.Row, inPorti
 		u.compute(keys[0].(string), keys[1].(string))
 	}
 	u.write(o.Rows.Set)
-	o.Pace.reread += u.reread
+	c.pacer.work += workPerReread * int64(u.reread)
 	size := insertsAtOnce
 	if slices.ContainsFunc(u.changes, func(c Change) bool { return c.Sign < 0 }) {
 		size = len(u.changes)
@@ -145,7 +113,7 @@ func (o *Analytic) catchUp(c *Context, partition string, keys value.Row, inPorti
 // extend computes a portion of the rows from a key on, which are all new, and defers the others.
 func (u *update) extend(first string) {
 	s := &u.span
-	last := u.readOn(first, keyed.AfterAll, u.Pace.Portion)
+	last := u.readOn(first, keyed.AfterAll, u.Deferral.Portion)
 	first = u.readBack(first, 2)
 	for {
 		s.To = len(s.Items)

@@ -96,6 +96,7 @@ func (s *Shard) Sequence() *int64 { return &s.context.sequence }
 func (s *Shard) SetRowTimes(now, mark int64) {
 	c := s.context
 	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
+	c.pacer.noteInput(c.Now)
 }
 
 // Begin ends the life of the rows of the last step.
@@ -234,8 +235,9 @@ func (s *Shard) Reject(n *Node, row value.Row, err error) {
 }
 
 // Sweep is Flow.Advance for an opened flow. It calls each with the Timed nodes, which returns false to leave the flow Behind.
-func (s *Shard) Sweep(watermark, now int64, each func(n *Node) (done bool)) {
-	s.sweep(watermark, now, func(n *Node, _ Timed) { s.store.Stopped = !each(n) })
+// anyTask reports whether its argument is true in any task.
+func (s *Shard) Sweep(watermark, now int64, anyTask func(bool) bool, each func(n *Node) (done bool)) {
+	s.sweep(watermark, now, anyTask, func(n *Node, _ Timed) { s.store.Stopped = !each(n) })
 }
 
 // NextDue returns the number of the first node, from one on, for which Release may have something to do; len(Nodes()): there is none.
@@ -270,8 +272,8 @@ func (s *Shard) Horizon(n *Node, most int) (key string) {
 func (s *Shard) Spilled() bool { return s.store.HasSpilled() }
 
 // Release has a node emit what is due, up to a horizon unless that is "". It reports whether more is due. emit gets the rows of each step, and a
-// key by which the steps of all shards sort into the order of a single one.
-func (s *Shard) Release(n *Node, horizon string, emit func(key string, rows []Change)) (more bool) {
+// key by which the steps of all shards sort into the order of a single one. errors are as those of Errors.
+func (s *Shard) Release(n *Node, horizon string, emit func(key string, rows []Change)) (more bool, errors []Change) {
 	store := s.store
 	var bounded *Table
 	if horizon != "" {
@@ -286,11 +288,13 @@ func (s *Shard) Release(n *Node, horizon string, emit func(key string, rows []Ch
 		var rows []Change
 		if err := store.Attempt(func() { rows = n.release(compute) }); err != nil {
 			s.reject(n, nil, err)
-		} else if len(rows) > 0 {
+			return
+		}
+		if errors = append(errors, s.context.errors...); len(rows) > 0 {
 			emit(store.LastDue(), rows)
 		}
 	})
 	store.Commit()
 	store.Bound(nil, "")
-	return store.Stopped
+	return store.Stopped, errors
 }

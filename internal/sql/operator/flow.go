@@ -71,6 +71,7 @@ type Context struct {
 
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them
+	pacer           pacer
 
 	hasHash   func(uint16) bool // see NewShard; nil: the flow has all partitions
 	node      *Node             // whose operator is applied
@@ -196,6 +197,7 @@ func NewFlow(root *Node, store *Store, c *Context) *Flow {
 	f.corrections = store.NewTable()
 	f.errors = errorRows{store.NewTable(), store.NewTable()}
 	f.prepareRevisions()
+	f.prepareNetChanges()
 	store.Copies = !c.KeepsValues
 	return f
 }
@@ -294,6 +296,7 @@ func (f *Flow) Push(source int, changes []Change, now, mark int64) (result []Cha
 	c := f.context
 	c.Now, c.Mark = max(c.Now, now), max(c.Watermark, mark)
 	c.fates = c.fates[:0]
+	c.pacer.noteInput(c.Now)
 	c.beginStep()
 	if err := f.attempt(func() { result = f.pass(source, changes) }); err != nil {
 		return nil, false, err
@@ -362,23 +365,25 @@ func (f *Flow) Advance(watermark, now int64, out func([]Change), lost func(error
 			out(result)
 		}
 	}
-	c := f.context
-	f.sweep(watermark, now, func(n *Node, timed Timed) {
-		timed.Advance(c, func(compute func() []Change) {
-			c.beginStep()
-			c.enter(n)
-			if err := f.attempt(func() { f.queue = append(f.queue, queued{n, n.release(compute)}) }); err != nil {
-				f.reject(n, nil, err)
-			}
-			f.drain(out)
-			f.Rejected(lost)
-		})
-	})
+	f.sweep(watermark, now, nil, func(n *Node, timed Timed) { timed.Advance(f.context, f.emitter(n, out, lost)) })
 	f.Rejected(lost)
 }
 
+// emitter returns the Emit of a node, with the arguments of Advance.
+func (f *Flow) emitter(n *Node, out func([]Change), lost func(error)) Emit {
+	return func(compute func() []Change) {
+		f.context.beginStep()
+		f.context.enter(n)
+		if err := f.attempt(func() { f.queue = append(f.queue, queued{n, n.release(compute)}) }); err != nil {
+			f.reject(n, nil, err)
+		}
+		f.drain(out)
+		f.Rejected(lost)
+	}
+}
+
 // sweep moves the times, and calls each with the Timed operators, until the flow is Behind.
-func (f *Flow) sweep(watermark, now int64, each func(*Node, Timed)) {
+func (f *Flow) sweep(watermark, now int64, anyTask func(bool) bool, each func(*Node, Timed)) {
 	c := f.context
 	if !f.Behind() {
 		c.Mark = c.Watermark
@@ -386,6 +391,7 @@ func (f *Flow) sweep(watermark, now int64, each func(*Node, Timed)) {
 	if !f.Behind() || watermark > c.Watermark { // no node may get a later time than its inputs have had
 		c.Now, c.Watermark, f.next = max(c.Now, now), max(c.Watermark, watermark), 0
 	}
+	f.beginFlush(anyTask)
 	f.store.BeginPortion()
 	for ; f.next < len(f.nodes); f.next++ {
 		n := f.nodes[f.next]
@@ -396,7 +402,10 @@ func (f *Flow) sweep(watermark, now int64, each func(*Node, Timed)) {
 			break
 		}
 	}
-	if f.store.Commit(); c.Watermark >= End && !f.Behind() {
+	if f.store.Commit(); f.Behind() {
+		return
+	}
+	if c.pacer.endFlush(c.Now); c.Watermark >= End {
 		c.Watermark = c.Mark
 		f.reportErrors(c.Now, End)
 	}
@@ -435,7 +444,7 @@ func timeAt(row value.Row, column int) int64 {
 // Due returns a watermark below which Advance changes nothing but the watermark, until the next Push. waits is false if that holds for
 // all watermarks. It does not cover what processing time causes. A caller that skips Advance has to pass its watermark to Push as mark.
 func (f *Flow) Due() (watermark int64, waits bool) {
-	if !f.opened {
+	if !f.opened || f.hasStale() {
 		return Beginning, true
 	}
 	watermark, waits = End, f.ErrorsWait()
@@ -479,7 +488,7 @@ func (n *Node) isDue(c *Context) bool {
 	case *Panes, *Join, *Sessions, *Sorter, *Over, *Lag:
 		return false
 	case *Group:
-		return o.Final
+		return c.pacer.flushing && o.hasStale()
 	case *Top:
 		return o.Final
 	case *Analytic:

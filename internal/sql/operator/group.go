@@ -23,11 +23,12 @@ type Group struct {
 	TTL    *TTL
 	// Totals has the values of Key of the groups that also exist without rows.
 	Totals []value.Row
-	// Final is as Top.Final.
-	Final bool
+	// Nets is set if later operators give the same table with net changes. Rereads is set if a result takes time for each row of its group.
+	Nets, Rereads bool
 	// Revisable is set if a windowed group can be emitted again; see lateness.go. With Replaces, its former result is retracted then.
 	Revisable, Replaces bool
 
+	stale       *Table // the keys of the groups whose changes wait for a flush
 	closed      *Table // as Groups
 	latest      int64  // see latestClosed
 	knowsLatest bool
@@ -50,7 +51,7 @@ func (g *Group) gap() int { return g.Determined * len(value.AppendKey(nil, value
 
 func (g *Group) tune() {
 	g.Groups.SetGap(g.gap())
-	if g.Windowed || g.TTL != nil || g.Final {
+	if g.Windowed || g.TTL != nil {
 		return
 	}
 	g.Groups.Unordered()
@@ -154,7 +155,9 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 		if e == nil {
 			continue
 		}
-		if !g.Windowed && !g.touched.has(key) {
+		if g.Nets && c.pacer.defers {
+			g.postpone(c, key, e)
+		} else if !g.Windowed && !g.touched.has(key) {
 			g.touched.add(key, e)
 		}
 		var arrival int64
@@ -200,8 +203,8 @@ func (g *Group) publish(c *Context, changes []Change, key string, e value.Row) [
 		}
 		return changes
 	}
-	if g.Final {
-		return changes
+	if g.Rereads {
+		c.pacer.work += e[groupRows].(int64) / 8
 	}
 	store := g.Groups.Store
 	if c.node.Tolerance == nil {
@@ -253,8 +256,15 @@ func (g *Group) forget(key string, emit Emit) {
 
 // Advance implements Timed.
 func (g *Group) Advance(c *Context, emit Emit) {
-	if !g.Windowed && (!g.Final || c.Watermark < End) {
-		g.TTL.each(c, func(key string) { g.forget(key, emit) })
+	if !g.Windowed {
+		if c.pacer.flushing && g.hasStale() {
+			g.stale.Store.LimitPortion(finalPortion)
+			g.flush(c, emit)
+		}
+		g.TTL.each(c, func(key string) {
+			g.flushKey(c, key, emit)
+			g.forget(key, emit)
+		})
 		return
 	}
 	var key string
@@ -269,15 +279,6 @@ func (g *Group) Advance(c *Context, emit Emit) {
 			return g.replacing(c, e, changes)
 		}
 		return changes
-	}
-	if g.Final {
-		g.Groups.Store.LimitPortion(finalPortion)
-		for key, e = g.Groups.First(""); e != nil && !g.Groups.Stops(key); key, e = g.Groups.Next("", key) {
-			g.Groups.Put(key, nil)
-			emit(result)
-			g.Values.Clear(key)
-		}
-		return
 	}
 	g.Groups.Due(g.Clock.Reached(c), func(end int64, rest string, due value.Row) {
 		if key, e = "", due; g.Values.Len() > 0 { // nothing else needs the key

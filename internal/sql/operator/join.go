@@ -245,6 +245,7 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 		if e.Key[len(key):] >= to {
 			return false
 		}
+		c.pacer.work++
 		count, row, before := c.counted(e)
 		if unused == nil {
 			unused = c.row(j.Widths[0] + j.Widths[1])

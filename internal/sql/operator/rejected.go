@@ -39,7 +39,7 @@ func (f *Flow) apply(n *Node, input int, changes []Change) []Change {
 	} else {
 		changes = n.Operator.Apply(c, input, changes)
 	}
-	if start > 0 {
+	if c.pacer.work += int64(len(changes)); start > 0 {
 		m.Stop(start)
 	}
 	if m != nil && !m.Skip(len(changes)) {

@@ -173,7 +173,7 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 			r[panesRole] = Stored{table: panes.open, skip: 2 * timeBytes, values: len(panes.Key)}
 		}
 		r[mainRole], r[valuesRole], r[distinctRole] = after(windowBytes(o.Windowed), o.Groups), after(windowBytes(o.Windowed), o.Values), after(0, o.seen)
-		r[closedRole] = after(timeBytes, o.closed)
+		r[closedRole], r[waitingRole] = after(timeBytes, o.closed), after(0, o.stale)
 	case *Join:
 		values = len(o.Keys[0])
 		r[rowsRole], r[rightRowsRole] = after(0, o.Rows[0]), after(0, o.Rows[1])

@@ -54,14 +54,17 @@ func (t *Task) Advance(watermark, now, at int64) {
 		t.runQueued()
 	}
 	next := due{node: -1}
-	s.Sweep(watermark, now, func(n *operator.Node) bool {
+	s.Sweep(watermark, now, t.Any, func(n *operator.Node) bool {
 		if next.node < n.Number {
 			next = t.nextDue(n.Number)
 		}
 		for next.node == n.Number {
-			more := flag(s.Release(n, next.horizon, func(key string, rows []operator.Change) { t.queued.add(0, key, n, stamp, rows) }))
-			released := int64(len(t.queued.rows))
-			t.Highest(&more, &released, s.Sequence())
+			stopped, errors := s.Release(n, next.horizon, func(key string, rows []operator.Change) { t.queued.add(0, key, n, stamp, rows) })
+			more, released, anyErrors := flag(stopped), int64(len(t.queued.rows)), int64(len(errors))
+			if t.Highest(&more, &released, s.Sequence(), &anyErrors); anyErrors > 0 {
+				t.pass.noteErrors(0, errors)
+				t.pass.gatherErrors(1)
+			}
 			t.queued.anywhere = released > 0
 			t.runQueued()
 			if more == 0 || next.spilled {

@@ -27,3 +27,10 @@ func (p *pass) gatherErrors(limit int) {
 		p.shard.ApplyErrors(changes)
 	}
 }
+
+// noteErrors keeps the changes of error rows in a step for gatherErrors.
+func (p *pass) noteErrors(step int, changes []operator.Change) {
+	for _, c := range changes {
+		p.errors = append(p.errors, record{step: step, about: c.Sign + 1, body: value.AppendRow(nil, c.Row)})
+	}
+}

@@ -230,9 +230,7 @@ func (p *pass) runStep(l *level, rest *work, onlyRead *bool) {
 		s.Step(l.tops, leaves, read, p.send)
 	}
 	s.Queued(p.queue)
-	for _, c := range s.Errors() {
-		p.errors = append(p.errors, record{step: p.step, about: c.Sign + 1, body: value.AppendRow(nil, c.Row)})
-	}
+	p.noteErrors(p.step, s.Errors())
 	if p.ofTuples {
 		s.Fates(func(of operator.Operator, used bool) { p.results.judge(p.step, of, used) })
 	}

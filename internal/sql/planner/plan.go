@@ -123,6 +123,8 @@ type Stage struct {
 	Result *operator.Partitioning
 	// Defers is set if it holds back changes for some processing time, and so needs ticks.
 	Defers bool
+	// Nets is set if it has groups that can emit net changes. Only a table of its result is shown if Final is set.
+	Nets, Final bool
 
 	plan     *Plan
 	tolerant bool // it can have error rows

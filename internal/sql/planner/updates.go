@@ -15,21 +15,28 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 	for i, input := range n.Inputs {
 		p.pace(s, input, lookedUp || isLookup && i == 1)
 	}
-	ends := len(s.Inputs) > 0 && !s.endless()
+	ends := s.ends()
 	final := p.final && ends && !lookedUp && !p.Ticks
+	if n == s.Root {
+		s.Final = final
+		s.allowNetChanges(n, false)
+	}
 	switch o := n.Operator.(type) {
 	case *operator.Analytic:
-		s.Defers, o.Pace = true, operator.EndlessPace
+		s.Defers, o.Deferral = true, operator.EndlessDeferral
 		if lookedUp {
-			o.Pace = operator.LookupPace
+			o.Deferral = operator.LookupDeferral
 		} else if ends {
-			o.Pace = operator.BoundedPace
+			o.Deferral = operator.BoundedDeferral
 		}
 	case *operator.Group:
-		o.Final = final && !o.Windowed && slices.ContainsFunc(o.List, func(a operator.Aggregate) bool {
+		o.Rereads = slices.ContainsFunc(o.List, func(a operator.Aggregate) bool {
 			_, grows := aggregate.UsesTable(a.Function)
 			return grows
 		})
+		if final && o.Rereads && !o.Windowed {
+			o.Nets, s.Nets = true, true
+		}
 	case *operator.Top:
 		o.Final = final && notesOf(n).updating && (o.Ranking != operator.RowNumber || o.Limit > deepestPage)
 	case *operator.Expand: // a series up to MAX(at) would be made again for each row
@@ -44,6 +51,39 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 				n.Inputs[i] = p.finalRows(input)
 			}
 		}
+	}
+}
+
+func (s *Stage) ends() bool { return len(s.Inputs) > 0 && !s.endless() }
+
+// Pace returns that of the stage's flow. nets says that its consumers only keep a table.
+func (s *Stage) Pace(nets bool) operator.Pace {
+	switch {
+	case nets && s.ends():
+		return operator.BoundedNetPace
+	case nets:
+		return operator.EndlessNetPace
+	case s.ends():
+		return operator.BoundedPace
+	}
+	return operator.EndlessPace
+}
+
+// allowNetChanges sets operator.Group.Nets from n down. inOrder says that the order of n's changes decides which row a key of the sink keeps.
+func (s *Stage) allowNetChanges(n *operator.Node, inOrder bool) {
+	switch o := n.Operator.(type) {
+	case *operator.Lookup, *operator.Calls: // they see rows as they are at the moment
+		return
+	case *operator.Latest:
+		inOrder = true
+	case *operator.Group:
+		if notesOf(n).updating && !o.Windowed && !inOrder {
+			o.Nets, s.Nets = true, true
+		}
+		inOrder = false
+	}
+	for _, input := range n.Inputs {
+		s.allowNetChanges(input, inOrder)
 	}
 }
 

@@ -10,6 +10,8 @@ type Outline struct {
 	Key []string
 	// Filters says of a bolt without state that the number of its results for a row depends on the row's values.
 	Filters bool
+	// Nets says that the bolt can emit net changes.
+	Nets bool
 	// Window is nil unless the rows derive from windows of event time in this bolt, or from a join with allowed lateness.
 	Window *Window
 }

@@ -1,0 +1,170 @@
+package operator
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// An operator that passes on each intermediate value writes a daily count once for every event, and makes a join with an aggregate
+// quadratic. So a Group or an Analytic can note the keys that have changed in a stored table. A flush emits their net changes: it is an
+// Advance, which takes the nodes from the leaves up, in portions.
+//
+// Rows are still applied and undone singly. What an operator has emitted is always in its state, so the result is right after the next
+// flush, whichever changes were deferred. So each task decides that alone, but all flush together.
+//
+// The pace goes by work, which is the number of rows that operators have emitted or read, because the core has no clock.
+
+// Pace says when a flow flushes, in microseconds. The end of the input always does. With the zero value, each Advance does.
+type Pace struct {
+	// Quiet is after how long without input it flushes.
+	Quiet int64
+	// Interval is the shortest time between two flushes while there is input; 0: there are none then. An expensive flush prolongs it.
+	Interval int64
+	// Nets has the groups with Group.Nets defer their changes.
+	Nets bool
+	// Prompt has them emit at once while the input is slow.
+	Prompt bool
+}
+
+// The paces for an input that does not end and for one that does, if consumers see each change, and if they only keep a table.
+var (
+	EndlessPace    = Pace{Quiet: value.Second / 2, Interval: 1}
+	BoundedPace    = Pace{Quiet: 3 * value.Second}
+	EndlessNetPace = Pace{Quiet: value.Second / 5, Interval: value.Second / 2, Nets: true, Prompt: true}
+	BoundedNetPace = Pace{Quiet: value.Second / 5, Interval: 5 * value.Second, Nets: true}
+)
+
+const (
+	// promptWork is the work in a second up to which the input is slow. That is some 5,000 rows of a plain aggregate.
+	promptWork = 30_000
+	// restPerWork is for how many microseconds each unit of a flush's work delays the next one. Flushes then take about a third of the time at most.
+	restPerWork = 3
+	// workPerKey is the work for a flushed group that delays nothing. It is linear in the input, so longer rests would only make each flush larger.
+	workPerKey = 8
+	// workPerReread is the work for a row that an Analytic reads again.
+	workPerReread = 3
+)
+
+// pacer is the state of a Pace.
+type pacer struct {
+	Pace
+	work             int64 // since it was last accounted for
+	defers, flushing bool
+	active           bool  // there was input since the last Advance
+	input            int64 // the time of the last Advance after input
+	spent            int64 // up to which time promptWork is used up
+	rest             int64 // after the last flush
+	ready            int64 // the earliest time of the next flush; 0: the rest has not begun
+}
+
+// SetPace may be called between steps.
+func (f *Flow) SetPace(p Pace) { f.context.pacer.Pace = p }
+
+// noteInput is called before each row, and decides whether groups defer its changes.
+func (p *pacer) noteInput(now int64) {
+	if p.active = true; p.ready == 0 {
+		p.ready = now + max(p.rest, p.Interval)
+	}
+	if p.Nets && !p.defers {
+		p.spent, p.work = max(p.spent, now-value.Second)+p.work*value.Second/promptWork, 0
+		p.defers = !p.Prompt || p.spent > now
+	}
+}
+
+// beginFlush decides whether the current Advance flushes. anyTask is that of Shard.Sweep, or nil.
+func (f *Flow) beginFlush(anyTask func(bool) bool) {
+	c, p := f.context, &f.context.pacer
+	if p.active {
+		p.active, p.input = false, c.Now
+	}
+	isQuiet, hasRested := c.Now-p.input >= p.Quiet, p.Interval > 0 && c.Now >= p.ready
+	isDue := c.Watermark >= End || (isQuiet || hasRested) && f.hasStale()
+	if p.Nets && anyTask != nil {
+		isDue = anyTask(isDue)
+	}
+	if isDue && !p.flushing {
+		p.flushing, p.defers, p.work = true, p.Nets, 0
+	}
+}
+
+// endFlush is called when an Advance is complete.
+func (p *pacer) endFlush(now int64) {
+	if p.flushing {
+		p.flushing, p.defers, p.rest, p.ready = false, false, p.work*restPerWork, 0
+		p.spent, p.work = now+max(p.rest, 0), 0
+	}
+}
+
+func (f *Flow) hasStale() bool {
+	return slices.ContainsFunc(f.nodes, func(n *Node) bool {
+		switch o := n.Operator.(type) {
+		case *Analytic:
+			return o.Stale.Len() > 0
+		case *Group:
+			return o.hasStale()
+		}
+		return false
+	})
+}
+
+// Defers reports whether there are changes that a later Advance emits without further input.
+func (f *Flow) Defers() bool { return f.context.corrects && f.hasCorrections() || f.hasStale() }
+
+// prepareNetChanges makes the tables of the groups that have changed. They come last, because format 1 numbers the tables.
+func (f *Flow) prepareNetChanges() {
+	for _, n := range f.nodes {
+		if g, is := n.Operator.(*Group); is && !g.Windowed {
+			g.stale = f.store.NewTable()
+		}
+	}
+}
+
+func (g *Group) hasStale() bool { return g.stale != nil && g.stale.Len() > 0 }
+
+// postpone notes that the current group has changed. key is Group.key.
+func (g *Group) postpone(c *Context, key string, e value.Row) {
+	if g.stale.Find(g.key) == nil {
+		g.stale.Put(key, value.Row{})
+	}
+	if g.TTL != nil && !g.permanent(e) {
+		g.TTL.touch(c, key)
+	}
+}
+
+// flush emits the net changes of the groups, until the flow is Behind.
+func (g *Group) flush(c *Context, emit Emit) {
+	for key, e := g.stale.First(""); e != nil && !g.stale.Stops(key); key, e = g.stale.Next("", key) {
+		g.flushKey(c, key, emit)
+	}
+}
+
+func (g *Group) flushKey(c *Context, key string, emit Emit) {
+	if g.stale.PutEntry(key, nil) == nil {
+		return
+	}
+	c.pacer.work -= workPerKey
+	emit(func() []Change {
+		g.key = append(g.key[:0], key...)
+		if _, e := g.Groups.Edit(g.key); e != nil { // a change that was not deferred may have deleted it
+			return g.publish(c, c.room(2), key, e)
+		}
+		return nil
+	})
+}
+
+// FlushGroups emits the net changes of all groups of a restored flow, and changes no time. It returns those of the result.
+func (f *Flow) FlushGroups(lost func(error)) (changes []Change) {
+	defer func(behind bool) { f.store.Stopped = behind }(f.Behind())
+	f.context.pacer.defers = true
+	for _, n := range f.nodes {
+		if g, is := n.Operator.(*Group); is && g.hasStale() {
+			g.flush(f.context, f.emitter(n, func(step []Change) {
+				for _, c := range step {
+					changes = append(changes, Change{value.Own(c.Row).([]any), c.Sign})
+				}
+			}, lost))
+		}
+	}
+	return changes
+}
