@@ -67,6 +67,7 @@ type columns struct {
 	numeric   map[string]bool       // those that have numbers, converted or not
 	unnamed   []column              // of tables without a header
 
+	alone       bool           // the table has only the row of a dead letter
 	options     catalog.Values // as they were given
 	declared    []string       // see declaredNumbers
 	inferredFor string         // the separator of the table whose decimal sign ForTable has taken; "": none

@@ -27,6 +27,7 @@ type header struct {
 	wanted    []column
 	unsure    bool // the only name may be a title above the header
 	totals    totals
+	usual     [2]int // the numbers of cells in its row and in the first one below, with empty ones at the end
 }
 
 // column is a column whose cells are emitted.
@@ -69,6 +70,9 @@ func (s *search) read(row Line, last int) (found *header, err error) {
 		}
 		if h == nil || found != nil && h.width <= found.width {
 			continue
+		}
+		if h.usual[0] = len(c.found); s.alone {
+			h.usual[1] = len(c.found)
 		}
 		if h.separator = separator; len(c.found) == 1 && len(s.separators) > 1 {
 			h.separator, h.unsure = wholeLine, len(s.fields) == 0
@@ -182,10 +186,24 @@ func (h *header) skips(row []string, text string) bool {
 	return row[0] == "" && !strings.Contains(text, `"`) && !slices.ContainsFunc(row, func(cell string) bool { return cell != "" })
 }
 
+// splitsNumber reports whether a number in a row may continue in the next cell. The row has more cells than columns.
+func (h *header) splitsNumber(row []string) bool {
+	return h.separator == "," && slices.ContainsFunc(h.wanted, func(c column) bool {
+		next := row[c.at+1]
+		return c.numeric && row[c.at] != "" && next != "" && isDigits(next[:1])
+	})
+}
+
 // values returns what is emitted for a row.
 func (h *header) values(row []string, text string, all bool) ([]any, error) {
 	if len(row) < h.width || slices.ContainsFunc(row[h.width:], func(cell string) bool { return cell != "" }) {
 		return nil, fmt.Errorf("the number of its cells is %d, but that of the columns is %d", len(row), h.width)
+	}
+	if h.usual[1] == 0 {
+		h.usual[1] = len(row)
+	}
+	if len(row) > h.width && !slices.Contains(h.usual[:], len(row)) && h.splitsNumber(row) {
+		return nil, fmt.Errorf("it has %d cells for %d columns, as if a number with a comma lacked its quotes", len(row), h.width)
 	}
 	if h.unsure && text[0] != '"' && strings.ContainsAny(text, ",;\t|") {
 		return nil, errors.New("it seems to have several cells, but the header has one: with the option fields, the header can be below a title")

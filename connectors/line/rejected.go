@@ -1,6 +1,7 @@
 package line
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -127,9 +128,9 @@ func (l Limits) cutAgain(r badrecord.Record) (Cutter, error) {
 	}
 	l = l.OfMessage(len(text))
 	l.encoding, l.reuse, l.oldLines = textfile.UTF8, false, false
-	if l.table != nil && l.table.separator == "" { // one row alone may seem to have another
+	if l.table != nil {
 		l.table = new(*l.table)
-		l.table.separator = r.Separator
+		l.table.separator, l.table.alone = cmp.Or(l.table.separator, r.Separator), true // one row alone may seem to have another
 	}
 	return Cut(r.File, strings.NewReader(byteOrderMark+text), l), nil
 }

@@ -27,7 +27,7 @@ var DeadLetters = Operation{
 	Route: "GET dead-letters", Role: monitor.Read,
 	Doc: Doc{
 		Summary: "Tuples that have failed gstorm.retry.max times in a row, or after their spout had ended, the newest first, of a topology that runs or has run.",
-		Remark:  dataRemark, Parameters: []Parameter{lastParameter}, Answer: `{"max", "total", "full", "letters": […]}`,
+		Remark:  dataRemark, Parameters: []Parameter{{Name: "last", Description: "How many, at most.", Kind: Integer, Least: 1, Most: 10_000, Default: 100}}, Answer: `{"max", "total", "full", "letters": […]}`,
 	},
 	Do: answerLetters,
 }

@@ -189,6 +189,7 @@ func (b *bolt) addNow(key string, at int64, values []any, out *gstorm.Collector)
 	if inTime, err = b.windows.Add(key, at, values); inTime && err == nil {
 		b.updated(key, at)
 		b.warnOfSplit(at)
+		b.warnOfSplitSession(key, at)
 		if err := b.correct(key, out); err != nil {
 			out.Lost(err) // not returned: the tuple would come again, and be counted twice
 		}

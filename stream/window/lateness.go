@@ -293,6 +293,12 @@ func (b *bolt) warnOfSplit(at int64) {
 	}
 }
 
+func (b *bolt) warnOfSplitSession(key string, at int64) {
+	if s, is := b.windows.(*Sessions); is && b.policy != nil && at < s.closed && s.at(key, at).first == at {
+		b.policy.WarnOfSplitSession()
+	}
+}
+
 // reach records a watermark. The next run continues from that of the data, if the end of the input leaves the windows in the state.
 func (b *bolt) reach(to time.Time) {
 	if to.UnixMilli() == math.MaxInt64 {

@@ -48,6 +48,14 @@ type chunk struct {
 	Unreliable bool `json:"unreliable"`
 	// Positions says where each tuple is in its source, for its dead letter. It is optional, like Unreliable.
 	Positions []string `json:"positions"`
+	// Letters has the IDs of the dead letters that tuples replay, by their indexes.
+	Letters map[int]string `json:"letters"`
+}
+
+// Origin is what a tuple's dead letter needs besides its values.
+type Origin struct {
+	Position string // in its source; "": unknown
+	Letter   string // the ID of the dead letter that it replays; "": none
 }
 
 // NewChunks returns the chunks of the task with an index. None is stored.
@@ -55,11 +63,12 @@ func NewChunks(task int) *Chunks { return &Chunks{task: task, seed: maphash.Make
 
 // Next is the tuples of a task for the next checkpoint.
 type Next struct {
-	// PositionOf returns where a tuple is in its source; nil: that is not stored.
-	PositionOf func(*acker.Lineage) string
+	// OriginOf returns the origin of a tuple; nil: it is not stored.
+	OriginOf func(*acker.Lineage) Origin
 
 	of            *Chunks
-	positions     []string // of the tuples in list
+	positions     []string       // of the tuples in list
+	letters       map[int]string // likewise
 	values        []string
 	list          *List
 	text, times   []byte
@@ -70,7 +79,7 @@ type Next struct {
 }
 
 // Next begins the tuples for the next checkpoint.
-func (c *Chunks) Next() *Next { return &Next{of: c, list: &List{}} }
+func (c *Chunks) Next() *Next { return &Next{of: c, list: &List{}, letters: map[int]string{}} }
 
 // Len returns the number of tuples.
 func (n *Next) Len() int { return n.tuples }
@@ -94,8 +103,12 @@ func (n *Next) Add(d *transfer.Delivery) error {
 	n.times = strconv.AppendInt(append(n.times, ','), watermark-n.watermark, 10)
 	n.at, n.watermark = at, watermark
 	n.reliable = n.reliable || !d.Lineage.Unreliable()
-	if n.tuples++; n.PositionOf != nil {
-		n.positions = append(n.positions, n.PositionOf(&d.Lineage))
+	if n.tuples++; n.OriginOf != nil {
+		origin := n.OriginOf(&d.Lineage)
+		if origin.Letter != "" {
+			n.letters[len(n.positions)] = origin.Letter
+		}
+		n.positions = append(n.positions, origin.Position)
 	}
 	if last.textLen() >= ownChunk || n.list.text >= chunkBytes || maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
 		n.cut()
@@ -110,14 +123,17 @@ func (n *Next) cut() {
 		if n.reliable {
 			end = `]}`
 		}
-		if n.reliable && slices.ContainsFunc(n.positions, func(p string) bool { return p != "" }) {
+		hasOrigins := len(n.letters) > 0 || slices.ContainsFunc(n.positions, func(p string) bool { return p != "" })
+		if n.reliable && hasOrigins {
 			positions, _ := json.Marshal(n.positions) // they are strings
-			end = `],"positions":` + string(positions) + `}`
+			letters, _ := json.Marshal(n.letters)
+			end = `],"positions":` + string(positions) + `,"letters":` + string(letters) + `}`
 		}
 		n.values = append(n.values, `{"tuples":[`+string(n.text)+`],"times":[`+string(n.times[1:])+end)
 	}
 	n.list.reset()
 	n.positions = n.positions[:0]
+	clear(n.letters)
 	n.times, n.at, n.watermark, n.reliable = n.times[:0], 0, 0, false
 }
 
@@ -183,8 +199,8 @@ func (n *Next) Store(now int64, add func(state.Change)) {
 // Former is the tuples that an earlier run has stored for one component. The zero value is empty.
 type Former struct {
 	values map[[2]int][]byte // by task and chunk; chunk 0 is the index
-	// Positions has those of the tuples that Each has visited; see acker.PlaceCarried.
-	Positions []string
+	// Origins has those of the tuples that Each has visited; see acker.PlaceCarried.
+	Origins []Origin
 }
 
 // Load takes a stored value.
@@ -263,8 +279,8 @@ func (f *Former) readChunk(value []byte) ([]transfer.Delivery, error) {
 	for i, t := range tuples {
 		at, watermark = at+c.Times[2*i], watermark+c.Times[2*i+1]
 		if len(c.Positions) == len(tuples) {
-			f.Positions = append(f.Positions, c.Positions[i])
-			place = acker.PlaceCarried - int64(len(f.Positions))
+			f.Origins = append(f.Origins, Origin{c.Positions[i], c.Letters[i]})
+			place = acker.PlaceCarried - int64(len(f.Origins))
 		}
 		deliveries[i] = transfer.Delivery{Tuple: *t, Lineage: acker.First(acker.Edge{}, at, watermark, place)}
 	}

@@ -99,7 +99,7 @@ func (t *Task) unanswered() (u unanswered) {
 func (t *Task) gather(u unanswered, now int64, add func(state.Change)) (int, *checkpoint.Obstacle) {
 	next := t.chunks.Next()
 	if u.failing || !InProcess(t.Component) { // positions would slow down a healthy bolt in Go
-		next.PositionOf = t.Env.PositionOf
+		next.OriginOf = t.originOf
 	}
 	err := t.encode(u.admitted, next)
 	if next.Admitted(); err == nil {

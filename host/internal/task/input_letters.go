@@ -186,6 +186,8 @@ func (t *Task) InputLetter(tuple *gstorm.Tuple, lineage *acker.Lineage, cause *a
 	}
 	if m := t.ownMessage(lineage); err == nil && m.Replay() && m.Carried {
 		letter.ID, letter.Replays = m.Kept.Letter, m.Kept.Replays+1
+	} else if id := t.restored.origin(lineage).Letter; err == nil && id != "" {
+		letter.ID, letter.Replays = id, 1
 	}
 	return letter, err
 }

@@ -116,7 +116,7 @@ func (w *Env) PositionOf(lineage *acker.Lineage) string {
 	for e := range lineage.Edges() {
 		id := e.Root.Task()
 		if t := w.Tasks[id]; t != nil && t.restored != nil && t.restored.root == e.Root {
-			return t.restored.position(lineage.Place())
+			return t.restored.origin(lineage).Position
 		}
 		if t := w.Trackers[id]; t != nil {
 			return t.Position(e.Root, lineage.Place())

@@ -24,9 +24,9 @@ import (
 // restoredTree is the one tree of all tuples that a task has got from the last checkpoint. No spout waits for it, but watermarks and the
 // end of the input do.
 type restoredTree struct {
-	root      acker.Root
-	done      chan struct{} // closed when the tree has ended
-	positions []string      // see stored.Former.Positions
+	root    acker.Root
+	done    chan struct{}   // closed when the tree has ended
+	origins []stored.Origin // see stored.Former.Origins
 
 	mu  sync.Mutex // guards xor
 	xor uint64
@@ -56,12 +56,27 @@ func (r *restoredTree) apply(t *Task, updates []acker.Update) {
 
 func (r *restoredTree) ended() bool { return r == nil || notify.Closed(r.done) }
 
-// position returns where a tuple of the tree is in its source; "": unknown.
-func (r *restoredTree) position(place int64) string {
-	if i := acker.PlaceCarried - 1 - place; i >= 0 && i < int64(len(r.positions)) {
-		return r.positions[i]
+// origin returns the stored origin of a tuple, if it is of the tree. r may be nil.
+func (r *restoredTree) origin(lineage *acker.Lineage) stored.Origin {
+	i := acker.PlaceCarried - 1 - lineage.Place()
+	if r == nil || i < 0 || i >= int64(len(r.origins)) {
+		return stored.Origin{}
 	}
-	return ""
+	for e := range lineage.Edges() {
+		if e.Root == r.root {
+			return r.origins[i]
+		}
+	}
+	return stored.Origin{}
+}
+
+// originOf is stored.Next.OriginOf.
+func (t *Task) originOf(lineage *acker.Lineage) stored.Origin {
+	origin := stored.Origin{Position: t.Env.PositionOf(lineage), Letter: t.restored.origin(lineage).Letter}
+	if m := t.ownMessage(lineage); m.Replay() {
+		origin.Letter = m.Kept.Letter
+	}
+	return origin
 }
 
 // HasCarried reports whether tuples that the task has got from the last checkpoint, or that derive from them, are unhandled.
@@ -151,21 +166,21 @@ func (w *Env) restoreTuples(c *plan.Component, former *stored.Former) error {
 			continue
 		}
 		former.Replace(t.chunks, len(c.TaskIDs))
-		t.restore(admitted[id], queued[id], former.Positions)
+		t.restore(admitted[id], queued[id], former.Origins)
 		w.Watermarks.Hold(c.ID, id, t.restored.ended)
 	}
 	return nil
 }
 
 // restore makes a tree of tuples, and has the component get them before all others.
-func (t *Task) restore(admitted, queued []transfer.Delivery, positions []string) {
+func (t *Task) restore(admitted, queued []transfer.Delivery, origins []stored.Origin) {
 	admitted = slices.DeleteFunc(admitted, t.Memory.Timers.shelve)
 	if len(admitted)+len(queued) == 0 {
 		return
 	}
 	t.Log.Info("the bolt gets the tuples that it had not answered at the last checkpoint", slog.Int("tuples", len(admitted)+len(queued)))
 	seq := t.Env.Seed + 1<<42 // far from the numbers of the task's own trees
-	r := &restoredTree{root: acker.NewRoot(t.ID, seq), done: make(chan struct{}), positions: positions}
+	r := &restoredTree{root: acker.NewRoot(t.ID, seq), done: make(chan struct{}), origins: origins}
 	for _, list := range [][]transfer.Delivery{admitted, queued} {
 		for i := range list {
 			d := &list[i]

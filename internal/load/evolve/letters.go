@@ -1,6 +1,8 @@
 package evolve
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -62,4 +64,25 @@ func (r *rebuilding) appendsAfter(id string) string {
 		}
 	}
 	return ""
+}
+
+// warnOfSkippedSteps names a new step, such as a filter, that the waiting rows of a bolt never pass, because an old one is between them.
+func (d *deciding) warnOfSkippedSteps(o *part) {
+	hasCarried := cmp.Or(d.inv.components[o.ID], &holdings{}).sizes[carriedState] != nil
+	n := d.next[o]
+	if n == nil || o.assumed || d.inv.letters[o.ID] == 0 && !hasCarried {
+		return
+	}
+	for d.newStepBefore(n) != nil {
+		n = d.newStepBefore(n)
+	}
+	for _, step := range d.fresh {
+		isNew := d.former[step] == nil || d.former[step].ID != step.ID
+		mayFilter := step != n && !step.stateful() && (step.Kind == codeKind || step.Class == "filter")
+		if isNew && mayFilter && d.version.LeadsTo(step.ID, func(c *plan.Component) bool { return c.ID == n.ID }) {
+			d.Warnings = append(d.Warnings, fmt.Sprintf("the dead letters or unfinished tuples of %s are past the new step %s, so it does not apply to them: "+
+				"give up and drop those that it should remove, or put it directly before their step", d.next[o].ID, step.ID))
+			return
+		}
+	}
 }

@@ -81,7 +81,8 @@ func (r *rebuilding) keepsFlushedWindows(id string) bool {
 	return r.part(id).of.Revision() != rowkind.Never && !slices.ContainsFunc(r.upstream(id), holdsRows)
 }
 
-// warnOfFlushedWindows names the bolts that revise their results, but whose former version has deleted its open windows at the end of its input.
+// warnOfFlushedWindows names the bolts that revise their results, but whose former version has deleted its open windows at the end of its input,
+// and those that have stopped revising them.
 func (r *rebuilding) warnOfFlushedWindows() {
 	for _, c := range r.version.Components {
 		isInnerJoin := c.Revision() == rowkind.Always && c.Config[gstorm.StreamKind] == nil
@@ -89,6 +90,9 @@ func (r *rebuilding) warnOfFlushedWindows() {
 		if h := r.stored(c.ID); h.ended && !h.hasFloor && revises && !r.branch[c.ID] && !r.startsEmpty(c.ID) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s has deleted its open windows when its input ended, so new rows of those windows become dead letters: "+
 				"%s --write computes them from all rows, and keeps them from then on", c.ID, flag(Rebuild, shortName(c.ID))))
+		} else if h.ended && h.hasFloor && c.Revision() == rowkind.Never && !r.branch[c.ID] {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s no longer corrects its results, so those that it has emitted when its input ended can stay beside new ones: "+
+				"restore its allowed lateness, or add %s --write", c.ID, flag(Rebuild, shortName(c.ID))))
 		}
 	}
 }

@@ -68,6 +68,7 @@ type Policy struct {
 	hasLatest                    bool
 	corrections                  uint64
 	warnedOfLimit, warnedOfSplit bool
+	warnedOfSession              bool
 }
 
 // Bolt is a bolt with windows that follow a Policy.
@@ -151,6 +152,15 @@ func (p *Policy) WarnOfSplit(s Split) {
 	}
 }
 
+// WarnOfSplitSession is called when a row behind the watermark begins a session, without allowed lateness.
+func (p *Policy) WarnOfSplitSession() {
+	if !p.warnedOfSession {
+		p.warnedOfSession = true
+		p.Warn("a row behind the watermark has begun a session, although it may belong to one that has closed: " +
+			"the option lateness, or SET 'table.exec.emit.allow-lateness' in SQL, merges such sessions")
+	}
+}
+
 // Reopened is called when a row changes a window that was emitted.
 func (p *Policy) Reopened() {
 	if p.Filtered {
@@ -185,5 +195,5 @@ func (p *Policy) Explain(l *Tuples, option string) {
 		option = gstorm.TimeLateness
 	}
 	l.After, l.policy = "its allowed lateness had ended", p
-	l.Advice = fmt.Sprintf("--rebuild with --write adds such rows, and a longer time in %s takes further ones", option)
+	l.Advice = fmt.Sprintf("--rebuild with --write adds such rows if the sink has a key, and a longer time in %s takes further ones", option)
 }

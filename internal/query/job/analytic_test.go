@@ -313,6 +313,7 @@ func TestSmallChangesOfALargePartitionAreNotDeferred(t *testing.T) {
 
 func TestDeferredChangesComeWhileInputContinues(t *testing.T) {
 	c := startSorted(t, sweeping["rank"], 1000)
+	c.flow.SetPace(operator.EndlessPace)
 	for i, want := range []int{2001, 0, 2004} { // the second Advance is too soon
 		c.changes = 0
 		c.push(-1-i, -1-i)

@@ -240,7 +240,7 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 		}
 		// Flink's files have no header. If the first row names none of the columns, it is data.
 		if file, err := sample.Look(o.text("path"), format); err == nil && o["header"] == nil {
-			o["header"] = countNamed(file, fields) > 0 || someFileNamesAll(o.text("path"), fields)
+			o["header"] = countNamed(file, fields) > 0 || othersNameAll(o.text("path"), fields)
 			if o["header"] == false {
 				c.checkFirstRow(t.Name.At, file, fields)
 			}

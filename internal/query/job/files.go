@@ -95,11 +95,12 @@ func countNamed(file *sample.File, columns []string) (n int) {
 	return n
 }
 
-// someFileNamesAll reports whether the second or the last file of a pattern has a header. One bad upload must not decide for all.
-func someFileNamesAll(pattern string, columns []string) bool {
+// othersNameAll reports whether the second and the last file of a pattern have a header. One bad upload must not decide for all.
+func othersNameAll(pattern string, columns []string) bool {
 	paths, _ := filepath.Glob(pattern) // none match a wrong pattern
-	return len(paths) > 1 && slices.ContainsFunc([]string{paths[1], paths[len(paths)-1]}, func(path string) bool {
+	namesAll := func(path string) bool {
 		file, err := sample.Look(path, "csv")
 		return err == nil && countNamed(file, columns) == len(columns)
-	})
+	}
+	return len(paths) > 1 && namesAll(paths[1]) && namesAll(paths[len(paths)-1])
 }

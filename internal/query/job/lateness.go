@@ -41,7 +41,11 @@ func (k *keeper) SetLateness(p *late.Policy) {
 
 // useLateness gives the flow the policy. It is called again if the restored state brings another flow.
 func (k *keeper) useLateness() {
-	if p := k.policy; p != nil && (p.Keeps() || p.Restored || p.Flushed != late.Never) {
+	p := k.policy
+	if p == nil {
+		return
+	}
+	if mayWarn := p.Flushed != late.Never || k.stage.OrdersByTime(); mayWarn || p.Keeps() || p.Restored {
 		k.flow.SetLateness(lateness{p})
 	}
 }

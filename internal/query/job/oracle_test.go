@@ -112,6 +112,7 @@ type running struct {
 	now        int64
 	lost       []error
 	deferral   *operator.Deferral // see setDeferral
+	pace       operator.Pace
 	steps      int
 }
 
@@ -130,6 +131,7 @@ func (r *running) open() {
 	}
 	r.flow = operator.NewFlow(r.plan.Stages[0].Root, r.plan.Store, r.plan.Context)
 	r.flow.Borrow()
+	r.flow.SetPace(r.pace)
 	setDeferral(r.plan.Stages[0].Root, r.deferral)
 	r.plan.Store.SpillTo((&spilltest.Store{}).Disk(), true)
 }

@@ -151,6 +151,10 @@ func continues(t *testing.T, seed uint64, state checkpoint, drafts ...draft) (re
 	}()
 	first, last := drafts[0], drafts[len(drafts)-1]
 	old, whole := start(t, first.statements()...), start(t, last.statements()...)
+	if seed%2 == 1 && state == nil && whole.plan.Updating { // the edit then meets deferred changes
+		old.pace = operator.Pace{Nets: true, Quiet: value.Day}
+		old.flow.SetPace(old.pace)
+	}
 	first.feed(old, seed, 0, rowsBefore)
 	last.feed(whole, seed, 0, rowsBefore)
 	if old.lost != nil || whole.lost != nil {
@@ -187,6 +191,10 @@ func continues(t *testing.T, seed uint64, state checkpoint, drafts ...draft) (re
 	}
 	for q.flow.Correcting() {
 		q.apply(q.flow.NextCorrection())
+	}
+	if old.pace.Nets {
+		q.advance(operator.Beginning)
+		whole.advance(operator.Beginning)
 	}
 	q.expect(shown(whole.result)...)
 	for _, each := range []*running{q, whole} {

@@ -15,6 +15,7 @@ type Lateness interface {
 	Splits(start int64) bool
 	WarnOfSplitWindow()
 	WarnOfSplitJoin()
+	WarnOfSplitSession()
 	Corrected()
 }
 
@@ -153,9 +154,9 @@ func (g *Group) replacing(c *Context, e value.Row, changes []Change) []Change {
 // an Advance to that watermark, unless the flow is Behind.
 func (f *Flow) Expire(watermark int64) {
 	c := f.context
-	floor := watermark
+	floor := c.Watermark // the lateness was removed, so that decides which rows are late
 	if c.keeps {
-		floor = min(floor, c.lateness.Floor())
+		floor = min(watermark, c.lateness.Floor())
 	}
 	for _, n := range f.nodes {
 		if o, keeps := n.Operator.(interface{ expire(floor int64) }); keeps {

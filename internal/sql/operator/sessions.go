@@ -100,6 +100,10 @@ func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) 
 	if c.lateness != nil && !s.Clock.Processing && c.lateness.Splits(at-s.Gap) {
 		c.lateness.WarnOfSplitWindow()
 	}
+	isBehind := !s.Clock.Processing && at < c.Mark-s.Clock.Delay
+	if isBehind && start == at && c.lateness != nil && !s.corrects(c) {
+		c.lateness.WarnOfSplitSession()
+	}
 	session[sessionEnd] = end
 	s.schedule(partition+timeKey(start), session, 0)
 	return session

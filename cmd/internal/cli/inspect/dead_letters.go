@@ -38,13 +38,16 @@ With --run the command uses the dead letters of gstorm run on this machine. The 
 	})
 }
 
+// mostListed is the limit of --last, and the default size of the queue.
+const mostListed = 10_000
+
 // deadLetters is `gstorm dead-letters`.
 func (g *group) deadLetters(c *cli.Context) error {
 	if c.NArg() == 0 {
 		return command.Usagef(c, "NAME is missing")
 	}
-	if last := c.Int("last"); last < 1 || last > 1000 {
-		return command.Usagef(c, "--last is %d, expected 1 to 1000", last)
+	if last := c.Int("last"); last < 1 || last > mostListed {
+		return command.Usagef(c, "--last is %d, expected 1 to %d", last, mostListed)
 	}
 	name, what := c.Args().First(), cmp.Or(c.Args().Get(1), "list")
 	choice := stats.LetterChoice{All: c.Bool("all")}
@@ -153,6 +156,9 @@ func (g *group) workOwnLetters(name, what string, choice stats.LetterChoice) (in
 // printLetters prints a list of dead letters.
 func (g *group) printLetters(c *cli.Context, all *stats.DeadLetters) error {
 	if c.Bool("json") {
+		if len(all.Letters) < all.Total {
+			_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: only %d of %d dead letters are listed: raise --last\n", len(all.Letters), all.Total)
+		}
 		return g.env.PrintJSON(all)
 	}
 	if len(all.Missing) > 0 {
