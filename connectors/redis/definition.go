@@ -90,24 +90,18 @@ func boltDefinition() catalog.Definition {
 		Options: []catalog.Option{
 			urlOption,
 			{Name: "command", Type: catalog.Texts, Required: true, Doc: "the command's name and arguments"},
+			{Name: "on_delete", Type: catalog.Texts, Doc: "the command for a tuple whose field `operation` is `delete`. A table of SQL with a `PRIMARY KEY` derives it from `SET`, `HSET`, `SADD` and `ZADD`"},
 		},
 		Promise: "At least once. Acks tuples when Redis has run their commands; all waiting ones are sent at once. A tuple whose command is refused fails alone." +
 			broker.WriterPromise + ": the hash `gstorm_commits` records the written batches. A command that runs a script, such as `EVAL`, is run at least once.",
 		Example: `{url: "redis://localhost", command: [HSET, totals, "{word}", "{count}"]}`,
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			err := checkURL(v)
 			arguments := v.Texts("command")
-			if len(arguments) == 1 && strings.Contains(arguments[0], " ") {
-				err = errors.Join(err, errors.New("option command must be a list, such as [RPUSH, queue, '{line}']"))
-			}
-			templates := make([]*broker.Template, len(arguments))
-			for i, text := range arguments {
-				var wrong error
-				templates[i], wrong = broker.ParseTemplate("command", text, inputs)
-				err = errors.Join(err, wrong)
-			}
+			templates, invalid := parseCommand(v, "command", inputs)
+			onDelete, wrong := parseCommand(v, "on_delete", inputs)
+			err := errors.Join(checkURL(v), invalid, wrong, checkOnDelete(v, inputs))
 			made := catalog.Made{NewBolt: func() gstorm.Bolt {
-				w := &writer{connection: connection{values: v}, command: templates}
+				w := &writer{connection: connection{values: v}, command: templates, onDelete: onDelete}
 				if len(arguments) == 0 || runsScript([]any{arguments[0]}) || strings.Contains(arguments[0], "{") { // a field may name a script
 					return broker.NewSink(w)
 				}
@@ -119,4 +113,28 @@ func boltDefinition() catalog.Definition {
 			return made, err
 		},
 	}
+}
+
+// parseCommand returns the parts of the command in an option.
+func parseCommand(v catalog.Values, option string, inputs []gstorm.Fields) (parts []*broker.Template, err error) {
+	arguments := v.Texts(option)
+	if len(arguments) == 1 && strings.Contains(arguments[0], " ") {
+		err = errors.New("option " + option + " must be a list, such as [RPUSH, queue, '{line}']")
+	}
+	for _, text := range arguments {
+		part, wrong := broker.ParseTemplate(option, text, inputs)
+		parts, err = append(parts, part), errors.Join(err, wrong)
+	}
+	return parts, err
+}
+
+func checkOnDelete(v catalog.Values, inputs []gstorm.Fields) error {
+	arguments := v.Texts("on_delete")
+	switch {
+	case len(arguments) == 0:
+		return nil
+	case runsScript([]any{arguments[0]}) || strings.Contains(arguments[0], "{"):
+		return errors.New("option on_delete must name a plain command: give a script in the option command the argument {operation}")
+	}
+	return catalog.CheckFields("on_delete", []string{"operation"}, inputs)
 }

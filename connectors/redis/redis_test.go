@@ -108,6 +108,20 @@ func TestOneRefusedCommandFailsAlone(t *testing.T) {
 	connectortest.Close(t, bolt)
 }
 
+func TestADeleteHasItsOwnCommand(t *testing.T) {
+	client, s := server(t)
+	bolt := connectortest.NewBolt(t, boltDefinition(), map[string]any{"url": at(s.Address), "command": []string{"SET", "{id}", "1"}, "on_delete": []string{"DEL", "{id}"}})
+	connectortest.Open(t, bolt)
+	change := func(id, operation string) *gstorm.Tuple {
+		return connectortest.Tuple(gstorm.Fields{"id", "operation"}, id, operation)
+	}
+	err := bolt.(gstorm.BatchBolt).ExecuteBatch(t.Context(), []*gstorm.Tuple{change("a", "insert"), change("b", "update"), change("a", "delete")}, nil)
+	if keys, _ := redis.Strings(client.Do("KEYS", "?")); err != nil || len(keys) != 1 || keys[0] != "b" {
+		t.Errorf("the keys are %q, %v", keys, err)
+	}
+	connectortest.Close(t, bolt)
+}
+
 func TestRefusedInAGroup(t *testing.T) {
 	client, s := server(t)
 	do(t, client, "SET", "text", "x")

@@ -16,7 +16,17 @@ import (
 // writer runs a command for each tuple. It implements broker.Writer.
 type writer struct {
 	connection
-	command []*broker.Template
+	command  []*broker.Template
+	onDelete []*broker.Template // nil: deletes run command too
+}
+
+func (w *writer) commandOf(t *gstorm.Tuple) []*broker.Template {
+	if w.onDelete != nil {
+		if operation, _ := t.Value("operation"); operation == broker.Delete { // validation has found the field
+			return w.onDelete
+		}
+	}
+	return w.command
 }
 
 // Connect implements broker.Writer.
@@ -33,8 +43,9 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) (err err
 func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple) error {
 	commands, of := make([][]any, 0, len(tuples)), make([]int, 0, len(tuples)) // and the positions of their tuples
 	failed, err := broker.Prepare(tuples, func(i int, t *gstorm.Tuple) (err error) {
-		command := make([]any, len(w.command))
-		for j, part := range w.command {
+		parts := w.commandOf(t)
+		command := make([]any, len(parts))
+		for j, part := range parts {
 			if command[j], err = part.Fill(t, nil); err != nil {
 				return err
 			}

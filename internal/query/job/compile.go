@@ -132,6 +132,24 @@ func (c *compiler) problem(severity gstorm.Severity, at int, message string) gst
 	return gstorm.Problem{Severity: severity, At: c.position(at), Message: where + ": " + message}
 }
 
+// unboundedState begins the warning about an operator whose state grows for ever.
+const unboundedState = "unbounded state: "
+
+// Summarize returns some problems with one warning in place of several about unbounded state.
+func Summarize(problems gstorm.Problems) gstorm.Problems {
+	isUnbounded := func(p gstorm.Problem) bool {
+		return p.Severity == gstorm.Warning && strings.Contains(p.Message, ": "+unboundedState)
+	}
+	others := slices.DeleteFunc(slices.Clone(problems), isUnbounded)
+	count := len(problems) - len(others)
+	if count < 2 {
+		return problems
+	}
+	summary := problems[slices.IndexFunc(problems, isUnbounded)]
+	summary.Message, summary.Hint = fmt.Sprintf("%s%d steps of SQL keep their rows for ever", unboundedState, count), "gstorm validate lists them"
+	return append(others, summary)
+}
+
 // warn adds one of ResultWarnings.
 func (c *compiler) warn(at int, message, hint string) {
 	warning := c.problem(gstorm.Warning, at, message)
@@ -194,7 +212,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 		syntax.Fail(s.At, "a result that updates gets the field %s, so its column of that name needs another one", Operation)
 	}
 	for _, state := range p.Unbounded {
-		warning := c.problem(gstorm.Warning, state.At, "unbounded state: "+state.Text)
+		warning := c.problem(gstorm.Warning, state.At, unboundedState+state.Text)
 		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
 			warning.Hint = fmt.Sprintf("SET '%s' = '1 day' drops keys that have not changed for that long", ttlOption)
 		}

@@ -347,6 +347,10 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 		return "file"
 	case "filesystem":
 		return "file"
+	case "redis":
+		if t.Key != nil && p.Updating {
+			c.deleteInRedis(o, p, at)
+		}
 	}
 	if trait.OfBolt(connector).Has(trait.Upserts) {
 		delete(o, "once") // for reading

@@ -193,7 +193,7 @@ func (c *standingCompiler) query(s *syntax.Statement) {
 		c.Standing.streams = append(c.Standing.streams, c.streams[in.Table])
 	}
 	for _, state := range p.Unbounded {
-		warning := "unbounded state: " + state.Text
+		warning := unboundedState + state.Text
 		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
 			warning += fmt.Sprintf(". SET '%s' = '1 day'; before the query drops keys that have not changed for that long", ttlOption)
 		}

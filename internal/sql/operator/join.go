@@ -97,6 +97,7 @@ type Join struct {
 	TTL  *TTL
 
 	shared, own, packed, record []byte // of the current row: the key of its partners, its key in Rows, its values, and its entry
+	replaces                    bool   // see isReplacement
 }
 
 // Bounds says that the right time minus the left time is from Low to High.
@@ -130,6 +131,7 @@ const (
 // Apply implements Operator.
 func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 	result := c.room(1)
+	j.replaces = j.isReplacement(side, changes)
 	for _, change := range changes {
 		var ok bool
 		if j.shared, ok = j.appendKey(j.shared[:0], side, change.Row); !ok {
@@ -147,6 +149,12 @@ func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 		result = j.change(c, result, side, key, change)
 	}
 	return result
+}
+
+// isReplacement reports whether some changes update a row that all rows of the other side meet, so that these keep their numbers of partners.
+func (j *Join) isReplacement(side int, changes []Change) bool {
+	meetsAll := len(j.Keys[side]) == 0 && j.Condition == nil && j.TTL == nil
+	return meetsAll && len(changes) == 2 && changes[0].Sign < 0 && changes[1].Sign > 0
 }
 
 func (j *Join) check(side int, row value.Row) {
@@ -257,7 +265,7 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 		if partners += count; !j.Semi {
 			result, unused = appendTimes(result, unused, count*int64(change.Sign)), nil
 		}
-		if !j.Outer[1-side] && (!j.Semi || side == 0) {
+		if j.replaces || !j.Outer[1-side] && (!j.Semi || side == 0) {
 			return true // nothing depends on the number of its partners
 		}
 		if before == padded {

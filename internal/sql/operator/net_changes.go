@@ -32,7 +32,7 @@ var (
 	EndlessPace    = Pace{Quiet: value.Second / 2, Interval: 1}
 	BoundedPace    = Pace{Quiet: 3 * value.Second}
 	EndlessNetPace = Pace{Quiet: value.Second / 5, Interval: value.Second / 2, Nets: true, Prompt: true}
-	BoundedNetPace = Pace{Quiet: value.Second / 5, Interval: 5 * value.Second, Nets: true}
+	BoundedNetPace = Pace{Quiet: value.Second / 5, Interval: 30 * value.Second, Nets: true}
 )
 
 const (

@@ -93,6 +93,9 @@ func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
 		for _, key := range beyond {
 			t.Rows.Put(key, nil)
 		}
+		if n := len(after); t.Retracts && t.Ranking == RowNumber && n > 0 && int64(n) == t.Limit {
+			t.bar = bar{partition, after[n-1].key, t.Rows.Version()}
+		}
 		if before := t.before.values[i]; !t.Windowed {
 			if t.TTL.touch(c, partition); result == nil {
 				result = c.room(len(before) + len(after))
@@ -129,7 +132,7 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 	if !t.Windowed {
 		t.TTL.touch(c, partition)
 	}
-	if b := &t.bar; b.version == t.Rows.Version() && b.key != "" && b.partition == partition && string(t.key) > b.key {
+	if t.isBelowBar(partition) {
 		return result
 	}
 	rows := t.held[:0]
@@ -165,10 +168,22 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 	return result
 }
 
+// isBelowBar reports whether the current row is known to rank beyond the limit.
+func (t *Top) isBelowBar(partition string) bool {
+	b := &t.bar
+	return b.version == t.Rows.Version() && b.key != "" && b.partition == partition && string(t.key) > b.key
+}
+
 // add puts a change into Rows, unless it is late or can never be in the result.
 func (t *Top) add(c *Context, change Change) {
 	partition, ok := t.place(c, change.Row)
 	if !ok {
+		return
+	}
+	if t.Retracts && t.isBelowBar(partition) { // the result stays as it is
+		t.Rows.Count(string(t.key), slices.Clone(change.Row), change.Sign)
+		t.bar.version = t.Rows.Version()
+		t.TTL.touch(c, partition)
 		return
 	}
 	if !t.before.has(partition) {

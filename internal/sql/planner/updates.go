@@ -18,8 +18,7 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 	ends := s.ends()
 	final := p.final && ends && !lookedUp && !p.Ticks
 	if n == s.Root {
-		s.Final = final
-		s.allowNetChanges(n, false)
+		s.Final, s.Nets = final, allowNetChanges(n, false) || s.Nets
 	}
 	switch o := n.Operator.(type) {
 	case *operator.Analytic:
@@ -69,22 +68,24 @@ func (s *Stage) Pace(nets bool) operator.Pace {
 	return operator.EndlessPace
 }
 
-// allowNetChanges sets operator.Group.Nets from n down. inOrder says that the order of n's changes decides which row a key of the sink keeps.
-func (s *Stage) allowNetChanges(n *operator.Node, inOrder bool) {
+// allowNetChanges sets operator.Group.Nets from n down, and reports whether it has. inOrder says that the order of n's changes decides which
+// row a key of the sink keeps.
+func allowNetChanges(n *operator.Node, inOrder bool) (nets bool) {
 	switch o := n.Operator.(type) {
 	case *operator.Lookup, *operator.Calls: // they see rows as they are at the moment
-		return
+		return false
 	case *operator.Latest:
-		inOrder = true
+		inOrder = !identifies(columnsAt(n.Inputs[0], o.Key), n.Inputs[0])
 	case *operator.Group:
-		if notesOf(n).updating && !o.Windowed && !inOrder {
-			o.Nets, s.Nets = true, true
-		}
-		inOrder = false
+		nets = allowNetChanges(n.Inputs[0], false)
+		keepsOrder := inOrder && !nets // after an aggregate, changes are not in the order of the input anyway
+		o.Nets = o.Nets || notesOf(n).updating && !o.Windowed && !keepsOrder
+		return nets || o.Nets
 	}
 	for _, input := range n.Inputs {
-		s.allowNetChanges(input, inOrder)
+		nets = allowNetChanges(input, inOrder) || nets
 	}
+	return nets
 }
 
 // keepsChanging reports whether a row of a node's result can change with each row of the input.

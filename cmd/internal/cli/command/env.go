@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cmd/internal/cli/terminal"
+	"github.com/gstorm/gstorm/internal/query/job"
 )
 
 // Env is the input, the output and the environment of one command line.
@@ -76,6 +77,7 @@ func Age(t time.Time) string {
 
 // Complain writes problems to stderr in the format of compilers, one a line.
 func (env *Env) Complain(problems gstorm.Problems) {
+	problems = job.Summarize(problems)
 	for _, problem := range problems {
 		_, _ = fmt.Fprintln(env.Stderr, terminal.Escape(problem.String()))
 	}
