@@ -34,15 +34,16 @@ type Describe func(ctx context.Context, name string) (*Table, error)
 // Changes reads the tuples of a sink that has broker.ColumnOptions, and writes them in order. It implements sinkorder.Sink. One goroutine at a
 // time uses it.
 type Changes struct {
-	values   catalog.Values
-	name     string // the option table
-	several  bool
-	describe Describe
-	log      *slog.Logger
-	warned   bool
-	tables   map[string]*Table
-	earlier  []*gstorm.Tuple
-	patience patience
+	values       catalog.Values
+	name         string // the option table
+	several      bool
+	describe     Describe
+	log          *slog.Logger
+	warnedOfNull bool
+	warned       bool
+	tables       map[string]*Table
+	earlier      []*gstorm.Tuple
+	patience     patience
 }
 
 // NewChanges returns the changes of a sink with some options.
@@ -128,6 +129,23 @@ func (s *Changes) warnOfCascades(t *Table) {
 		t.ID, t.Cascades[other], placeholder))
 }
 
+// warnOfNullKeys names a key that is null, once. It is no error, because the table may generate it.
+func (s *Changes) warnOfNullKeys(changes []*Change) {
+	for _, c := range changes {
+		if c == nil || s.warnedOfNull {
+			continue
+		}
+		for i, value := range c.Values {
+			if value == nil && !c.Removes() && slices.Contains(c.Table.Key, c.Columns[i]) {
+				s.warnedOfNull = true
+				s.log.Warn(fmt.Sprintf("the key %s of a row for table %s is null, which equals no other, so each such row is added and none is replaced: filter them, or give them a value",
+					c.Columns[i], c.Table.ID))
+				return
+			}
+		}
+	}
+}
+
 // lacks returns the first of some columns that the table does not have; "": it has all.
 func (t *Table) lacks(columns []string) string {
 	if t.Has == nil || slices.Equal(columns, t.checked) {
@@ -164,6 +182,7 @@ func (s *Changes) Write(ctx context.Context, tuples []*gstorm.Tuple, send Send) 
 	if err != nil {
 		return nil, err
 	}
+	s.warnOfNullKeys(changes)
 	earlier, _, err := s.read(ctx, s.earlier)
 	if err != nil {
 		return nil, err

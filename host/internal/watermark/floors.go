@@ -70,6 +70,7 @@ func (k *Keeper) restoreFloor(change *state.Change) (bool, error) {
 			merged.Emitted = min(stored.Emitted, f.Emitted)
 		}
 		merged.At, merged.Flushed = max(f.At, stored.At), max(f.Flushed, stored.Flushed)
+		merged.Missed = max(f.Missed, stored.Missed)
 		f.Floor, f.Restored = merged, true
 		isOwner := index%len(b.task.Component.TaskIDs) == b.task.Index
 		if isOwner && (index != b.task.Index || !f.Revises) {
@@ -101,6 +102,9 @@ func (k *Keeper) noteForFloor(b *boltClock, change *state.Change, at int64) {
 func (f *taskFloor) migrate(ended bool) {
 	if f == nil || f.Restored {
 		return
+	}
+	if f.watermark == late.Never && !ended { // the bolt is new, or was reset
+		f.Missed = f.latestRow
 	}
 	if f.At = f.watermark; !ended {
 		return

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
@@ -118,6 +119,8 @@ func (p *Plan) convertVisible(c *state.Change, put func(next *state.Change, used
 		next.Component, next.Value = t.to, json.RawMessage(history.Reset)
 		put(&next, true)
 		return nil
+	case isFloor(c) && routed && !r.used: // its windows are gone, so the watermark becomes the floor
+		return nil
 	case name == outboxState:
 		t.convertOutbox(c, r, put)
 		return nil
@@ -204,4 +207,12 @@ func (t *transfer) convertOutbox(c *state.Change, r route, put func(*state.Chang
 		next.Component, next.Value = c.Component, encode(state.Waiting{Next: w.Next, Groups: []json.RawMessage{}})
 		put(&next, true)
 	}
+}
+
+func isFloor(c *state.Change) bool {
+	if c.State != state.Time {
+		return false
+	}
+	_, err := fmt.Sscanf(c.Key, plan.FloorKey, new(int))
+	return err == nil
 }

@@ -31,8 +31,7 @@ func (h *holdings) noteForRebuild(c *state.Change) {
 	case c.State == state.Time:
 		_, err := fmt.Sscanf(c.Key, plan.BehindKey, new(int))
 		h.behind = h.behind || err == nil
-		_, err = fmt.Sscanf(c.Key, plan.FloorKey, new(int))
-		h.hasFloor = h.hasFloor || err == nil
+		h.hasFloor = h.hasFloor || isFloor(c)
 	}
 }
 

@@ -31,6 +31,8 @@ type Floor struct {
 	At int64 `json:"at"`
 	// Flushed is the latest event time whose open windows a run has deleted at the end of its input.
 	Flushed int64 `json:"flushed"`
+	// Missed is the latest event time that the sources had emitted before the state began. Windows up to it lack rows, and so are not kept.
+	Missed int64 `json:"missed"`
 	// Emitted is up to which end the open windows are unchanged since the end of the input has emitted them, for bolts that do not mark them.
 	Emitted int64 `json:"emitted"`
 
@@ -42,7 +44,9 @@ type Floor struct {
 }
 
 // NewFloor returns the floor of empty state.
-func NewFloor() Floor { return Floor{At: Never, Flushed: Never, Emitted: Never, Reached: Never} }
+func NewFloor() Floor {
+	return Floor{At: Never, Flushed: Never, Missed: Never, Emitted: Never, Reached: Never}
+}
 
 // Policy decides which closed windows one task keeps. The host makes and stores it, and the task's goroutine uses it.
 type Policy struct {
@@ -114,8 +118,10 @@ func (p *Policy) Follow(watermark int64) {
 	switch {
 	case !p.Corrects() && watermark != math.MaxInt64:
 		p.At = max(p.At, watermark)
-	case !p.Paused.Load():
-		p.At = max(p.At, max(Never, min(p.Reached, watermark))-p.Allowed.Milliseconds())
+	case p.Paused.Load():
+		p.Missed = Never // a rebuild reads those rows
+	default:
+		p.At = max(p.At, min(p.Missed, watermark), max(Never, min(p.Reached, watermark))-p.Allowed.Milliseconds())
 	}
 }
 

@@ -175,6 +175,13 @@ func (k *keeper) reportErrors(out *gstorm.Collector) {
 	}
 }
 
+// EmitEarly is called at the end of a run that has caught up. It reports the error rows, for which such runs are too short.
+func (k *keeper) EmitEarly(out *gstorm.Collector) error {
+	k.flow.ReportAllErrors(now())
+	k.flow.Rejected(out.Lost)
+	return nil
+}
+
 // Close implements gstorm.Closer.
 func (k *keeper) Close(context.Context, *gstorm.Collector) error {
 	if rows, one := k.flow.UnreportedErrors(); rows > 0 {

@@ -85,6 +85,9 @@ func (j *Journal) Open(fresh bool) error {
 	for _, e := range entries {
 		switch {
 		case fresh && e.Storage != InList:
+			if e.IsCopy() && e.Asked { // the request was for the other state, and this run may read the row again
+				e.Asked, e.Replays = false, e.Replays+1
+			}
 			u.Release(e)
 		case e.IsCopy() && !e.Dropped && !j.restored[e.ID]: // another state may still need the request to drop its letter
 			u.Gone = append(u.Gone, e.ID)

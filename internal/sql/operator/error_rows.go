@@ -343,3 +343,6 @@ func (f *Flow) relistErrors() (all []error) {
 	f.ApplyErrors(found)
 	return all
 }
+
+// ReportAllErrors is ReportErrors without Patience.
+func (f *Flow) ReportAllErrors(now int64) { f.reportErrors(now, End) }

@@ -123,6 +123,8 @@ func (f *Flow) Operators() []stats.Operator {
 			all[i].Out, all[i].Null = all[i].In, nil
 		} else if n.panes() != nil {
 			all[i].In = all[i-1].In
+		} else if sessions, is := n.Operator.(*Sessions); is && sessions.Into != nil { // it hands accumulators over, and no values
+			all[i].Null = nil
 		}
 	}
 	return all

@@ -87,7 +87,7 @@ func (g *group) deadLetters(c *cli.Context) error {
 	said := map[string]string{"replay": "to be replayed", "drop": "dropped"}[what]
 	_, err = fmt.Fprintf(g.env.Stdout, "%d dead letters %s\n", done, said)
 	if err == nil && what == "drop" && done > 0 {
-		_, err = fmt.Fprintln(g.env.Stderr, "a rebuild would read their rows again: to keep them out for good, add a filter to the job")
+		_, err = fmt.Fprintln(g.env.Stderr, "other queries or branches may have counted their rows, and a rebuild would read them again: to keep them out for good, add a filter to the job")
 	}
 	return err
 }
