@@ -26,9 +26,9 @@ func TestANewPartitionMakesNoRowsLate(t *testing.T) {
 		}
 	}
 	produce(0, 99, 100)
-	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	ctx, stop := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer stop()
-	b := gstorm.NewBuilder("posts")
+	b := gstorm.NewBuilder("posts").Set(gstorm.TopologyMessageTimeout, 180) // the first call of check produces 200 messages
 	b.BuiltinSpout("posts", "kafka", map[string]any{"brokers": c.ListenAddrs()[0], "topics": "posts", "format": "json", "fields": []any{"at", "user"}}).EventTime("at", 0)
 	b.BuiltinBolt("count", "window", map[string]any{"length": 100, "fields": []any{map[string]any{"n": "count()"}}}).From("posts", "", gstorm.Global)
 	var counts []any

@@ -177,8 +177,10 @@ func (k *keeper) reportErrors(out *gstorm.Collector) {
 
 // EmitEarly is called at the end of a run that has caught up. It reports the error rows, for which such runs are too short.
 func (k *keeper) EmitEarly(out *gstorm.Collector) error {
-	k.flow.ReportAllErrors(now())
-	k.flow.Rejected(out.Lost)
+	if !k.Defers() { // otherwise the run was interrupted, and a flush may correct them
+		k.flow.ReportAllErrors(now())
+		k.flow.Rejected(out.Lost)
+	}
 	return nil
 }
 

@@ -327,6 +327,9 @@ func equalsDuckDBInTasks(t *testing.T, nets bool) {
 		for _, i := range r.Perm(4) {
 			restart := func() {
 				h.pace = &operator.Pace{Nets: nets && r.IntN(5) > 0}
+				if !h.pace.Nets { // what an earlier run has deferred must not wait for a pause
+					h.pace.Quiet = value.Day
+				}
 				h.rescale([]int{1, 2, 3, 7}[i])
 			}
 			restart()

@@ -488,7 +488,7 @@ func (n *Node) isDue(c *Context) bool {
 	case *Panes, *Join, *Sessions, *Sorter, *Over, *Lag:
 		return false
 	case *Group:
-		return c.pacer.flushing && o.hasStale()
+		return o.flushes(c)
 	case *Top:
 		return o.Final
 	case *Analytic:

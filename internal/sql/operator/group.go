@@ -257,7 +257,7 @@ func (g *Group) forget(key string, emit Emit) {
 // Advance implements Timed.
 func (g *Group) Advance(c *Context, emit Emit) {
 	if !g.Windowed {
-		if c.pacer.flushing && g.hasStale() {
+		if g.flushes(c) {
 			g.stale.Store.LimitPortion(finalPortion)
 			g.flush(c, emit)
 		}

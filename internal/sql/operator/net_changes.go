@@ -122,6 +122,9 @@ func (f *Flow) prepareNetChanges() {
 
 func (g *Group) hasStale() bool { return g.stale != nil && g.stale.Len() > 0 }
 
+// flushes reports whether the current Advance has net changes to emit. If these were turned off, no tick would come for the stored ones.
+func (g *Group) flushes(c *Context) bool { return (c.pacer.flushing || !c.pacer.Nets) && g.hasStale() }
+
 // postpone notes that the current group has changed. key is Group.key.
 func (g *Group) postpone(c *Context, key string, e value.Row) {
 	if g.stale.Find(g.key) == nil {

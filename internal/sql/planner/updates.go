@@ -2,9 +2,11 @@ package planner
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/aggregate"
 	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // This file decides, for a finished stage, how its operators handle rows that update: when they emit, and what an error does.
@@ -18,7 +20,7 @@ func (p *planner) pace(s *Stage, n *operator.Node, lookedUp bool) {
 	ends := s.ends()
 	final := p.final && ends && !lookedUp && !p.Ticks
 	if n == s.Root {
-		s.Final, s.Nets = final, allowNetChanges(n, false) || s.Nets
+		s.Final, s.Nets = final, allowNetChanges(n) || s.Nets
 	}
 	switch o := n.Operator.(type) {
 	case *operator.Analytic:
@@ -68,24 +70,41 @@ func (s *Stage) Pace(nets bool) operator.Pace {
 	return operator.EndlessPace
 }
 
-// allowNetChanges sets operator.Group.Nets from n down, and reports whether it has. inOrder says that the order of n's changes decides which
-// row a key of the sink keeps.
-func allowNetChanges(n *operator.Node, inOrder bool) (nets bool) {
+// allowNetChanges sets operator.Group.Nets from n down, and reports whether it has.
+func allowNetChanges(n *operator.Node) (nets bool) {
 	switch o := n.Operator.(type) {
 	case *operator.Lookup, *operator.Calls: // they see rows as they are at the moment
 		return false
 	case *operator.Latest:
-		inOrder = !identifies(columnsAt(n.Inputs[0], o.Key), n.Inputs[0])
+		if orderDecides(columnsAt(n.Inputs[0], o.Key), n.Inputs[0]) {
+			return false
+		}
 	case *operator.Group:
-		nets = allowNetChanges(n.Inputs[0], false)
-		keepsOrder := inOrder && !nets // after an aggregate, changes are not in the order of the input anyway
-		o.Nets = o.Nets || notesOf(n).updating && !o.Windowed && !keepsOrder
-		return nets || o.Nets
+		o.Nets = o.Nets || notesOf(n).updating && !o.Windowed
+		nets = o.Nets
 	}
 	for _, input := range n.Inputs {
-		nets = allowNetChanges(input, inOrder) || nets
+		nets = allowNetChanges(input) || nets
 	}
 	return nets
+}
+
+// orderDecides reports whether rows of a node may share the key of their sink, which then keeps the one that has changed last. Casts in the
+// key do not count as a cause, nor do aggregates that it leaves out, such as the size of a cohort in GROUP BY cohort, size.
+func orderDecides(key []*column, n *operator.Node) bool {
+	for i := 0; i < len(key); i++ {
+		t := key[i].definition
+		isCast := t != nil && strings.HasPrefix(t.text, "CAST(") && len(t.args) == 1 && t.args[0].column != nil
+		if isCast && t.shape.Type.Kind != value.DateKind { // many times have one date
+			key = append(key, t.args[0].column)
+		}
+	}
+	walk(n, 0, func(n *operator.Node, _ int) {
+		if group, is := n.Operator.(*operator.Group); is {
+			key = append(key, notesOf(n).layout[len(group.Key):]...)
+		}
+	})
+	return !identifies(key, n)
 }
 
 // keepsChanging reports whether a row of a node's result can change with each row of the input.
