@@ -38,6 +38,8 @@ type writer struct {
 	db      *sql.DB
 	tx      *sql.Tx                      // nil: no transaction is open
 	ready   map[string]map[string]string // statements that write rows, by their table, which exists, and their columns
+
+	prepared map[string]*sql.Stmt // by their text; the end of the transaction closes them
 }
 
 // mayWrite is W_OK of access(2).
@@ -131,6 +133,7 @@ func (w *writer) HasRows(ctx context.Context, t *sinkcore.Table) (has bool, err 
 
 // Begin implements sinkcore.Database.
 func (w *writer) Begin(ctx context.Context, c gstorm.Commit) (repeated bool, refused string, err error) {
+	w.prepared = map[string]*sql.Stmt{}
 	w.tx, err = w.db.BeginTx(ctx, nil)
 	if err != nil || c.Writer == "" {
 		return false, "", explain(err)
@@ -167,6 +170,20 @@ func (w *writer) Commit(ctx context.Context, c gstorm.Commit, refused string) er
 func (w *writer) exec(ctx context.Context, statement string, values ...any) error {
 	_, err := w.tx.ExecContext(ctx, statement, values...)
 	return explain(err)
+}
+
+// execRow runs a statement that is repeated for many rows.
+func (w *writer) execRow(ctx context.Context, text string, values ...any) (sql.Result, error) {
+	if statement := w.prepared[text]; statement != nil {
+		// The transaction has its lock by now, and ends with ctx. The driver would start a goroutine to watch ctx.
+		return statement.ExecContext(context.WithoutCancel(ctx), values...)
+	}
+	statement, err := w.tx.PrepareContext(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	w.prepared[text] = statement
+	return statement.ExecContext(ctx, values...)
 }
 
 // Apply implements sinkcore.Database.
@@ -207,7 +224,8 @@ func (w *writer) row(ctx context.Context, c sinkcore.Change) (err error) {
 	if err != nil {
 		return explain(err)
 	}
-	return w.exec(ctx, statement, c.Values...)
+	_, err = w.execRow(ctx, statement, c.Values...)
+	return explain(err)
 }
 
 // change applies an update, delete or truncate. done is false if the table lacks the row of an update.
@@ -226,7 +244,7 @@ func (w *writer) change(ctx context.Context, r *sinkcore.Change) (done bool, err
 		_, err = w.tx.ExecContext(ctx, "DELETE FROM "+table)
 		return true, err
 	case broker.Delete:
-		_, err = w.tx.ExecContext(ctx, "DELETE FROM "+table+where, r.Key...)
+		_, err = w.execRow(ctx, "DELETE FROM "+table+where, r.Key...)
 		return true, err
 	}
 	var columns []string
@@ -237,7 +255,7 @@ func (w *writer) change(ctx context.Context, r *sinkcore.Change) (done bool, err
 	if len(columns) == 0 {
 		return len(r.Unchanged) > 0, nil
 	}
-	result, err := w.tx.ExecContext(ctx, "UPDATE "+table+" SET "+broker.Quote(" = ?, ", columns...)+" = ?"+where, append(values, r.Key...)...)
+	result, err := w.execRow(ctx, "UPDATE "+table+" SET "+broker.Quote(" = ?, ", columns...)+" = ?"+where, append(values, r.Key...)...)
 	if err != nil {
 		return false, err
 	}
