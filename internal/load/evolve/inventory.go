@@ -156,7 +156,7 @@ func (inv *Inventory) readDescription(value []byte) error {
 }
 
 func damaged(d *part) bool {
-	return d == nil || d.Query != nil && (!d.Query.Plan.Valid() || d.Query.Former != nil && !d.Query.Former.Plan.Valid())
+	return d == nil || d.Query != nil && !d.Query.Valid()
 }
 
 func (h *holdings) addSenders(name string, c *state.Change) {

@@ -78,13 +78,17 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			fields = append(fields, Operation)
 		}
 	}
+	var atArrival []string
+	if planAtArrival(statements, p) != nil {
+		atArrival = statements
+	}
 	made := catalog.Made{Outline: catalog.OnDefault(fields...), NewBolt: func() gstorm.Bolt {
 		own, _ := replan(statements) // it has worked above
 		q := &query{plan: own, stage: own.Stages[number]}
 		q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context)
 		q.flow.Observe()
 		if stage.Stateful() {
-			return &keeper{query: q, former: former, retyped: format, late: lateTuples(statements)}
+			return &keeper{query: q, former: former, atArrival: atArrival, retyped: format, late: lateTuples(statements)}
 		}
 		return q
 	}}
@@ -92,7 +96,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	made.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"table", "tuple"}}
 	if made.Keeps = (gstorm.Fields{}); !stage.Stateful() {
 		made.Keeps = nil
-	} else if made.Config = (gstorm.Config{gstorm.ToldTime: true}); p.Ticks {
+	} else if made.Config = (gstorm.Config{gstorm.ToldTime: true}); p.NeedsTicks() {
 		made.Config[gstorm.TopologyTickFreq] = 1
 	} else if stage.ReportsErrors() || stage.Defers {
 		made.Config[gstorm.TopologyTickFreq] = 1

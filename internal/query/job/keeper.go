@@ -27,6 +27,7 @@ type keeper struct {
 	latest time.Time // the highest event time so far
 
 	former       []string // the statements for state of firstFormat; nil: the plan is theirs
+	atArrival    []string // the statements for state whose conditions do not follow the clock; nil: the plan is theirs, or can't be replaced
 	format       string   // what stored keys of format 1 begin with, in JSON; "": they have stateFormat
 	retyped      string   // see retypedFormat; "": the query is not retyped
 	stale        bool     // keys may have expired while the query was stopped, so time has to pass before the first row
@@ -140,7 +141,7 @@ func (k *keeper) Advance(_ context.Context, to time.Time, out *gstorm.Collector)
 func (k *keeper) Tick(_ context.Context, out *gstorm.Collector) error {
 	k.reportErrors(out)
 	mayDefer := k.stage.Defers || k.stage.Nets || k.policy.Corrects()
-	if !k.plan.Ticks && !mayDefer {
+	if !k.plan.NeedsTicks() && !mayDefer {
 		return nil
 	}
 	loading := k.tables.loading()

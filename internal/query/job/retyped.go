@@ -97,15 +97,15 @@ func retypedFormat(statements []string) string {
 	return fmt.Sprintf(`"%08x"`, crc32.ChecksumIEEE([]byte(strings.Join(statements, "\n"))))
 }
 
-// useFormerTypes replaces the plan before any state is restored.
-func (k *keeper) useFormerTypes() {
-	k.plan, _ = replan(k.former) // makeQuery has checked it
+// useReleasedPlan replaces the plan before any state is restored. makeQuery has checked the statements.
+func (k *keeper) useReleasedPlan(statements []string) {
+	k.plan, _ = replanAs(statements, release{atArrival: true})
 	k.stage = k.plan.Stages[0]
 	k.flow = operator.NewFlow(k.stage.Root, k.plan.Store, k.plan.Context)
 	k.flow.Observe()
 	k.useLateness()
 	k.usePace()
-	k.former, k.stored = nil, nil
+	k.stored = nil
 	if k.emitRow != nil {
 		k.EmitBy(k.emitRow)
 	}

@@ -31,8 +31,9 @@ type script struct {
 	catalog planner.Catalog
 	// declarations are the statements so far, each as the bolt sql gets it.
 	declarations []declaration
+	// nets is set by miniBatchOption; nil: the consumers decide.
+	nets *bool
 	// declaresTypes is set by typesOption.
-	nets          *bool // see miniBatchOption; nil: the consumers decide
 	declaresTypes bool
 	// parallelism is that of parallelismOption; 0: it is not set.
 	parallelism int
@@ -292,12 +293,15 @@ func (s *script) excerpt(statement *syntax.Statement, p *planner.Plan) (statemen
 }
 
 // replan makes the plan of an excerpt.
-func replan(statements []string) (*planner.Plan, error) { return replanAs(statements, false) }
+func replan(statements []string) (*planner.Plan, error) { return replanAs(statements, release{}) }
 
-// replanAs is replan with a choice of planner.Catalog.Uncorrected.
-func replanAs(statements []string, uncorrected bool) (p *planner.Plan, err error) {
+// release has the fields of planner.Catalog by which it plans as a release did.
+type release struct{ uncorrected, atArrival bool }
+
+// replanAs is replan with the behaviour of a release.
+func replanAs(statements []string, as release) (p *planner.Plan, err error) {
 	s := newScript(strings.Join(statements, ";\n"))
-	s.catalog.Uncorrected = uncorrected
+	s.catalog.Uncorrected, s.catalog.AtArrival = as.uncorrected, as.atArrival
 	parsed, err := syntax.Parse(s.text)
 	if err != nil {
 		return nil, err

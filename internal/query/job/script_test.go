@@ -373,6 +373,7 @@ func TestStoredStateKeepsItsMeaning(t *testing.T) {
 	queries = append(queries, "SELECT mode(v), approx_count_distinct(id), approx_percentile(id, 0.5), sum(ts - ts), count(*) / min(v) FROM a")
 	for _, query := range queries {
 		q := start(t, "CREATE TABLE a"+columns, "CREATE TABLE b"+columns, "CREATE TABLE versions"+columns, query)
+		q.withoutDynamicFilters() // TestDynamicFiltersChangeNoResult reads these entries
 		for id := range int64(9) {
 			at := int64(value.ToTimestamp("2026-03-02")) + id*value.Second
 			if _, err := q.push([]string{"a", "a", "b", "versions"}[id%4], 1, operator.Beginning, id, id%2, id%3, value.Timestamp(at)); err != nil {

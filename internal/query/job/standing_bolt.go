@@ -32,6 +32,9 @@ func (s *Standing) Open(ctx context.Context, task *gstorm.TaskContext) (gstorm.B
 	if s.plan.Corrected != nil && storesUpdates(s.plan.Logical(0, nil)) { // they could retract other rows than a release has stored
 		_, _ = fmt.Fprintln(layout, "corrected")
 	}
+	if s.plan.FollowsClock { // a release has not stored the rows that expire
+		_, _ = fmt.Fprintln(layout, "follows the clock")
+	}
 	k := &StandingKeeper{keeper: keeper{query: q, late: lateTuples(nil)}, layout: fmt.Sprintf("%08x", layout.Sum32())}
 	return k, k.Open(ctx, &own)
 }
@@ -60,7 +63,9 @@ func (k *StandingKeeper) Due() (watermark int64, waits bool) {
 }
 
 // Ticks reports whether the query depends on processing time, defers changes or has error rows to report, and so needs Tick.
-func (k *StandingKeeper) Ticks() bool { return k.plan.Ticks || k.stage.Defers || k.flow.ErrorsWait() }
+func (k *StandingKeeper) Ticks() bool {
+	return k.plan.NeedsTicks() || k.stage.Defers || k.flow.ErrorsWait()
+}
 
 // Advance implements gstorm.TimeBolt. It stops at each watermark at which something is due, so that a result without a column of time has
 // that of its window or row, however few tuples the query gets.
@@ -106,6 +111,9 @@ func (k *StandingKeeper) SaveState(put func(key string, value json.RawMessage)) 
 func (k *StandingKeeper) RestoreState(key string, stored json.RawMessage) error {
 	key, same := strings.CutPrefix(key, k.layout)
 	if !same {
+		if k.plan.FollowsClock {
+			return errors.New("the fields that it reads have changed, or an older gstorm has stored it without the rows that now() lets expire")
+		}
 		if k.plan.Corrected != nil {
 			return fmt.Errorf("the fields that it reads have changed, or an older gstorm has computed %s differently", strings.Join(k.plan.Corrected, " and "))
 		}

@@ -23,6 +23,7 @@ import (
 const (
 	firstFormat = "1"
 	stateFormat = "2"
+	clockFormat = "3" // stateFormat for a stage whose conditions follow the clock
 )
 
 // storedTables returns operator.Flow.Tables.
@@ -45,7 +46,7 @@ func (k *keeper) SaveState(put func(key string, value json.RawMessage)) error {
 
 // SaveStateLater is SaveState for the entries that may still change in place, and returns the others; nil: there are none.
 func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) iter.Seq2[string, json.RawMessage] {
-	e := entryEncoder{format: k.format, tables: k.storedTables()}
+	e := entryEncoder{format: k.format, followsClock: k.flow.FollowsClock(), tables: k.storedTables()}
 	rest := k.flow.Changes(func(table int, key string, row []byte) {
 		if k.peers == nil || k.peers.Index == 0 || !e.tables[table].Shared {
 			put(e.encode(table, key, row))
@@ -65,10 +66,11 @@ func (k *keeper) SaveStateLater(put func(key string, value json.RawMessage)) ite
 
 // entryEncoder makes the keys and values of a checkpoint, which frees them together.
 type entryEncoder struct {
-	format string // see keeper.format
-	tables []operator.Stored
-	memory box.Slab[byte]
-	name   []byte
+	format       string // see keeper.format
+	followsClock bool
+	tables       []operator.Stored
+	memory       box.Slab[byte]
+	name         []byte
 }
 
 func (e *entryEncoder) encode(table int, key string, row []byte) (_ string, stored json.RawMessage) {
@@ -78,8 +80,11 @@ func (e *entryEncoder) encode(table int, key string, row []byte) (_ string, stor
 	}
 	e.name = append(e.name[:0], '[')
 	if e.format == "" {
-		t := &e.tables[table]
-		e.name = append(jsontext.AppendInt(e.name, int64(t.Hash(key))), ","+stateFormat...)
+		t, format := &e.tables[table], ","+stateFormat
+		if e.followsClock {
+			format = "," + clockFormat
+		}
+		e.name = append(jsontext.AppendInt(e.name, int64(t.Hash(key))), format...)
 		table = t.ID
 	} else {
 		e.name = append(e.name, e.format...)
@@ -95,6 +100,8 @@ type storedKey struct {
 	table  int    // its number in format 1, otherwise its id
 	name   []byte
 	hash   uint16 // format 1 has none
+
+	followsClock bool // it has clockFormat
 }
 
 func parseKey(text string) (key storedKey, ok bool) {
@@ -105,7 +112,8 @@ func parseKey(text string) (key storedKey, ok bool) {
 		return key, err == nil && (key.format == firstFormat || strings.HasPrefix(key.format, `"`))
 	}
 	err := json.Unmarshal([]byte(text), &[]any{&key.hash, &format, &key.table, &key.name})
-	return key, err == nil && string(format) == stateFormat
+	key.followsClock = string(format) == clockFormat
+	return key, err == nil && (string(format) == stateFormat || key.followsClock)
 }
 
 // RestoreState implements gstorm.Keeper. Keys keep the format that they have, so that a new gstorm need not rewrite a large state.
@@ -118,13 +126,20 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 	if k.restored && found.format != k.format {
 		return fmt.Errorf("the stored value of %.100s has another format than the others of its query", key)
 	}
+	if !k.restored && !found.followsClock && k.atArrival != nil {
+		k.useReleasedPlan(k.atArrival)
+	}
 	switch {
 	case found.format == "":
 		found.table = slices.IndexFunc(k.storedTables(), func(t operator.Stored) bool { return t.ID == found.table })
 	case found.format == firstFormat && k.former != nil:
-		k.useFormerTypes()
+		k.useReleasedPlan(k.former)
+		k.former = nil
 	case found.format != firstFormat && found.format != k.retyped:
 		return errors.New("the columns of an undeclared file have other types than when the query's state was stored: start with empty state, and declare them with CREATE TABLE")
+	}
+	if found.followsClock != k.flow.FollowsClock() {
+		return fmt.Errorf("the stored value of %.100s belongs to a plan that reads now() in another way: rebuild the query", key)
 	}
 	k.format, k.restored = found.format, true
 	fits := found.table >= 0 && found.table < len(k.storedTables())

@@ -18,8 +18,9 @@ func (k *keeper) AwaitTables(inputs []eventtime.TableInput, loaded func() bool) 
 
 // Restored implements spill.Restorer.
 func (k *keeper) Restored() error {
-	k.flow.AwaitTables(k.tables.loading)                           // the state may have brought another flow
-	k.stale = k.restored && k.plan.Ticks && k.tables.loaded == nil // windows must not close before the rows that wait for tables
+	k.warnOfArrival()
+	k.flow.AwaitTables(k.tables.loading)                                  // the state may have brought another flow
+	k.stale = k.restored && k.plan.NeedsTicks() && k.tables.loaded == nil // windows must not close before the rows that wait for tables
 	for i, in := range k.tables.inputs {
 		if !in.Reloads {
 			continue

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/planner"
 )
 
 // Version describes a bolt sql in a checkpoint.
@@ -18,6 +19,8 @@ type Version struct {
 	Plan       *logical.Plan `json:"plan"`
 	// Former is the same query with the former types of its files; nil: they are the same. See retyped.go.
 	Former *Version `json:"former,omitempty"`
+	// AtArrival is the same query as a release has planned it, if its conditions now follow the clock; otherwise nil. See now.go.
+	AtArrival *Version `json:"at_arrival,omitempty"`
 }
 
 // Describe returns the version of a bolt sql with some options, or nil if they are invalid.
@@ -30,19 +33,35 @@ func Describe(options map[string]any) *Version {
 	if err != nil || json.Unmarshal(text, &o) != nil {
 		return nil
 	}
-	v := versionOf(o.SQL, o.Stage)
-	if retyped := versionOf(o.Retyped, o.Stage); retyped != nil {
-		retyped.Former = v
-		return retyped
+	statements := o.SQL
+	if o.Retyped != nil {
+		statements = o.Retyped
+	}
+	v := versionOf(statements, o.Stage)
+	if v == nil {
+		return nil
+	}
+	released := v
+	if v.followsClock() {
+		if p, err := replan(statements); err != nil || planAtArrival(statements, p) == nil {
+			return v
+		}
+		v.AtArrival = versionAs(statements, o.Stage, release{atArrival: true})
+		released = v.AtArrival
+	}
+	if o.Retyped != nil {
+		released.Former = versionAs(o.SQL, o.Stage, release{atArrival: true})
 	}
 	return v
 }
 
 // versionOf takes the option stage.
-func versionOf(statements []string, stage int) *Version { return versionAs(statements, stage, false) }
+func versionOf(statements []string, stage int) *Version {
+	return versionAs(statements, stage, release{})
+}
 
-func versionAs(statements []string, stage int, uncorrected bool) *Version {
-	p, err := replanAs(statements, uncorrected)
+func versionAs(statements []string, stage int, as release) *Version {
+	p, err := replanAs(statements, as)
 	if err != nil || stage < 0 || stage >= len(p.Stages) {
 		return nil
 	}
@@ -55,22 +74,37 @@ func (v *Version) AsReleased() *Version {
 	if v == nil {
 		return nil
 	}
+	if v.AtArrival != nil {
+		return v.AtArrival.AsReleased()
+	}
 	released := *v
 	released.Former = v.Former.AsReleased()
-	if v.Plan.Corrected == nil {
+	if v.Plan.Corrected == nil && !v.followsClock() {
 		return &released
 	}
 	stage := 0
 	if v.Plan.Columns == nil {
 		stage = v.Plan.Root.Stage + 1
 	}
-	released.Plan = cmp.Or(versionAs(v.Statements, stage, true), v).Plan
+	released.Plan = cmp.Or(versionAs(v.Statements, stage, release{uncorrected: true, atArrival: true}), v).Plan
 	return &released
+}
+
+// Valid reports whether a decoded version has the structure that this package relies on.
+func (v *Version) Valid() bool {
+	return v.Plan.Valid() && (v.Former == nil || v.Former.Valid()) && (v.AtArrival == nil || v.AtArrival.Valid())
+}
+
+func (v *Version) followsClock() bool { return v.Plan.All(logical.Now) != nil }
+
+// replan makes the plan that a version describes.
+func (v *Version) replan() (*planner.Plan, error) {
+	return replanAs(v.Statements, release{uncorrected: v.Plan.Corrected == nil, atArrival: !v.followsClock()})
 }
 
 // open returns a bolt that only restores and saves state.
 func (v *Version) open() (*keeper, error) {
-	p, err := replanAs(v.Statements, v.Plan.Corrected == nil)
+	p, err := v.replan()
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +118,7 @@ func (v *Version) open() (*keeper, error) {
 
 // packedWidths returns planner.Plan.PackedWidths, which stored plans lack; nil if the statements are no longer valid.
 func (v *Version) packedWidths() []int {
-	p, err := replanAs(v.Statements, v.Plan.Corrected == nil)
+	p, err := v.replan()
 	if err != nil {
 		return nil
 	}
@@ -109,8 +143,11 @@ type Upgrade struct {
 
 // NewUpgrade compares two versions. key is any stored key, or "". isView says that the new one is a materialized view.
 func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
+	found, _ := parseKey(key)             // the restore reports a damaged one
+	if key != "" && !found.followsClock { // the state lacks the rows that would expire
+		stored, fresh = cmp.Or(stored.AtArrival, stored), cmp.Or(fresh.AtArrival, fresh)
+	}
 	u := &Upgrade{From: stored, To: fresh, isView: isView}
-	found, _ := parseKey(key) // the restore reports a damaged one
 	if found.format == firstFormat && stored.Former != nil {
 		u.From = stored.Former
 	}
@@ -125,6 +162,9 @@ func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
 		u.Changes = []string{"an older gstorm has computed its state, and this one follows PostgreSQL in " + strings.Join(u.To.Plan.Corrected, " and ")}
 	}
 	isEdited := !slices.Equal(u.From.Statements, u.To.Statements)
+	if !isEdited && u.To.followsClock() && !u.From.followsClock() {
+		u.Changes = []string{"an older gstorm has computed its state, which lacks the rows that now() lets expire"}
+	}
 	if isEdited && !u.Unreadable && !slices.Equal(u.From.packedWidths(), u.To.packedWidths()) {
 		u.Changes, u.Unreadable = append(u.Changes, "the right side of ASOF JOIN has another number of columns"), true
 	}

@@ -65,7 +65,7 @@ func (d draft) feed(q *running, seed uint64, from, to int64) {
 // saved returns the state as the bolt stores it.
 func (r *running) saved() checkpoint {
 	r.checkpoint()
-	state, e := checkpoint{}, entryEncoder{tables: r.flow.Tables()}
+	state, e := checkpoint{}, entryEncoder{followsClock: r.flow.FollowsClock(), tables: r.flow.Tables()}
 	for name, row := range r.stored {
 		table, _ := strconv.Atoi(name[:4]) // checkpoint has written it
 		key, stored := e.encode(table, name[4:], row)

@@ -137,6 +137,7 @@ func (c *comparing) node(o, n *Node, last bool) {
 	c.storage(o, n, last)
 	moves := o.TTL != n.TTL || o.Early != n.Early || !inPlace(layout.Key, o.Key.Items) || !inPlace(layout.Aggregates, o.Aggregates)
 	moves = moves || !slices.Equal(o.Unhashed, n.Unhashed) || o.Spread != n.Spread
+	moves = moves || o.OrderedBy != "" && o.OrderedBy != n.OrderedBy
 	for i := range min(len(o.Rows), len(n.Rows)) {
 		layout.Rows[i] = c.rows(o, n, i)
 		moves = moves || !slices.Equal(ids(o.Rows[i]), ids(n.Rows[i]))

@@ -60,6 +60,7 @@ const (
 	Upsert    Kind = "upsert"
 	Calls     Kind = "counter of calls"
 	Results   Kind = "table of a function's results"
+	Now       Kind = "current time"
 )
 
 // Stateful reports whether nodes of the kind have state.
@@ -82,6 +83,8 @@ type Node struct {
 	// Unhashed has the places in Key that do not choose the task. Spread is set for a sort whose rows are in the tasks of the next operator.
 	Unhashed []int `json:"unhashed,omitempty"`
 	Spread   bool  `json:"spread,omitempty"`
+	// OrderedBy identifies the value by which a join keeps the rows of one side in order; "": there is none. Rows may also lack that order.
+	OrderedBy string `json:"ordered_by,omitempty"`
 	// Exchange says where the rows of its result go if the query has several tasks, such as "by account"; "": they stay.
 	Exchange string `json:"exchange,omitempty"`
 	// Clauses are the rest of its meaning. All stateful nodes of a kind have the same ones.

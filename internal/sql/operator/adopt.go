@@ -96,6 +96,9 @@ func (a *adoption) moveCounted(r role, input int, byRow bool) {
 		if order, whole := strings.CutSuffix(rest, rowKey(stored)); byRow && whole {
 			rest = order + rowKey(e[1].([]any))
 		}
+		if j, is := a.node.Operator.(*Join); is && j.Bounds == nil {
+			rest = j.Dynamic.reordered(rest, input, e[1].([]any))
+		}
 		if equal := to.Get(head + rest); equal != nil {
 			e[0] = e[0].(int64) + equal[0].(int64)
 		}
@@ -132,7 +135,7 @@ func (a *adoption) adoptTables() {
 	case *Results:
 		a.adoptResults(o)
 		return
-	case *Lag, *Calls:
+	case *Lag, *Calls, *CurrentTime:
 		a.move(mainRole, unchanged)
 	case *Lead:
 		a.move(mainRole, eachList(a.row))

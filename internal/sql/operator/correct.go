@@ -15,7 +15,7 @@ func (n *Node) Lists() (lists bool, inputs []int) {
 	switch o := n.Operator.(type) {
 	case *Project, *Filter, *Check, *Expand, *Windows, Pass:
 		return len(n.Inputs) > 0, []int{0, 1}[:len(n.Inputs)]
-	case *Values, *Upserts, *Latest, *Results, *Analytic:
+	case *Values, *Upserts, *Latest, *Results, *Analytic, *CurrentTime:
 		return true, nil
 	case *Group:
 		return !o.Windowed, nil
@@ -48,6 +48,8 @@ func (f *Flow) list(n *Node) (rows []Change) {
 		return o.Open(f.context)
 	case *Upserts:
 		o.Rows.Each(func(_ string, row value.Row) { rows = append(rows, Change{row, 1}) })
+	case *CurrentTime:
+		o.Last.Each(func(_ string, row value.Row) { rows = added(slices.Clone(row)) })
 	case *Group:
 		o.Groups.Each(func(_ string, e value.Row) {
 			if row, computed := e[groupResult].([]any); computed {

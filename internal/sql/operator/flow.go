@@ -72,6 +72,7 @@ type Context struct {
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them
 	pacer           pacer
+	revisited       int64 // how many stored rows the retractions in joins have met
 
 	hasHash   func(uint16) bool // see NewShard; nil: the flow has all partitions
 	node      *Node             // whose operator is applied
@@ -179,6 +180,7 @@ type Flow struct {
 	header   *Table    // see Changes; it has an entry if the flow was opened
 	opened   bool
 	restored bool
+	hasClock bool
 	next     int // the node at which an Advance has stopped
 	queue    []queued
 	rejected []error
@@ -230,6 +232,8 @@ func (f *Flow) link(n *Node) {
 		n.queues = true
 	case *Filter, *Group:
 		n.exact = len(n.Inputs) == 1
+	case *CurrentTime:
+		f.hasClock = true
 	}
 	n.Number = len(f.nodes)
 	if n.Number > 0 {
@@ -462,7 +466,7 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 				return Beginning, true
 			}
 			waits = waits || o.Searches.Len() > 0 // End completes some
-		case *Group, *Panes, *Top, *Join, *Sessions, *Sorter, *Over, *Lag:
+		case *Group, *Panes, *Top, *Join, *Sessions, *Sorter, *Over, *Lag, *CurrentTime:
 		case Timed: // too little is known of it
 			if f.Entries() > 0 {
 				return Beginning, true
@@ -496,6 +500,17 @@ func (n *Node) isDue(c *Context) bool {
 	}
 	_, timed := n.Operator.(Timed) // too little is known of the others
 	return timed
+}
+
+// GoesByTime reports whether the node's operator needs a time attribute.
+func (n *Node) GoesByTime() bool {
+	switch n.Operator.(type) {
+	case *Lag, *Lead:
+		return true
+	}
+	table, _, _ := n.dueTable()
+	_, isPanes := n.Operator.(*Panes) // it has no tables before the flow is made
+	return table != nil || isPanes
 }
 
 // dueTable returns the table of a node whose keys begin with a time; nil: it has none. An entry is due when the clock is so far after that.

@@ -95,6 +95,8 @@ type Join struct {
 	// Rows has those of each side by key, with how often they are there and how many partners each has.
 	Rows [2]*Table
 	TTL  *TTL
+	// Dynamic is set if a replacement on one side only concerns some rows of the other. It excludes Bounds and TTL.
+	Dynamic *DynamicFilter
 
 	shared, own, packed, record []byte // of the current row: the key of its partners, its key in Rows, its values, and its entry
 	replaces                    bool   // see isReplacement
@@ -132,7 +134,8 @@ const (
 func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 	result := c.room(1)
 	j.replaces = j.isReplacement(side, changes)
-	for _, change := range changes {
+	var replaced []keyRange // by the change before, together with the current one
+	for i, change := range changes {
 		var ok bool
 		if j.shared, ok = j.appendKey(j.shared[:0], side, change.Row); !ok {
 			result = j.alone(result, side, change.Row, false, int64(change.Sign))
@@ -146,7 +149,13 @@ func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 			result = j.addBounded(c, result, side, key, change.Row)
 			continue
 		}
-		result = j.change(c, result, side, key, change)
+		meets := replaced
+		if replaced = j.replacedRows(side, changes[i:]); replaced != nil {
+			meets = replaced
+		} else if meets == nil {
+			meets = allRows
+		}
+		result = j.change(c, result, side, key, change, meets)
 	}
 	return result
 }
@@ -172,28 +181,46 @@ func (j *Join) tune() {
 	}
 }
 
-// change applies a change to a join without Bounds.
-func (j *Join) change(c *Context, result []Change, side int, key string, change Change) []Change {
+// change applies a change to a join without Bounds. It meets the other side's rows in some ranges.
+func (j *Join) change(c *Context, result []Change, side int, key string, change Change, meets []keyRange) []Change {
 	rows, count := j.Rows[side], int64(1)
 	j.packed = value.AppendRow(j.packed[:0], change.Row)
-	j.place(key, change.Row, j.Retracts[side])
+	j.own = j.Dynamic.appendOrder(append(j.own[:0], key...), side, change.Row)
+	prefix := len(j.own)
+	j.place(prefix, change.Row, j.Retracts[side])
 	if change.Sign < 0 {
 		old := rows.Get(string(j.own))
+		if old == nil && prefix > len(key) { // it may have been stored without an order
+			j.place(len(key), change.Row, true)
+			old = rows.Get(string(j.own))
+		}
 		if old == nil {
 			return result // it has expired
 		}
 		count = old[joinCount].(int64) - 1
 	}
-	result, partners := j.meet(c, result, side, change, key, "", keyed.AfterAll)
+	var partners int64
+	for _, r := range meets {
+		var more int64
+		result, more = j.meet(c, result, side, change, key, r.from, r.to)
+		partners += more
+	}
 	result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
 	if j.TTL.touch(c, key); count == 0 {
 		rows.Put(string(j.own), nil)
 		return result
 	}
+	if change.Sign > 0 && j.Dynamic != nil && j.Dynamic.Floor != nil {
+		if side != j.Dynamic.Side {
+			j.dropExpired(key, change.Row)
+		} else if partners == 0 && j.hasExpired(key) {
+			return result
+		}
+	}
 	own, old := j.store(rows, count, partners)
 	if old != nil && !sameIn(old[joinRow].([]any), change.Row, nil) { // another row has that checksum
 		rows.Put(own, old)
-		j.place(key, change.Row, true)
+		j.place(prefix, change.Row, true)
 		_, old = j.store(rows, count, partners)
 	}
 	if old != nil && change.Sign > 0 { // few rows are there twice
@@ -212,10 +239,10 @@ func (j *Join) store(rows *Table, count, partners int64) (key string, old value.
 
 var checksums = crc32.MakeTable(crc32.Castagnoli)
 
-// place sets the key of the current row in Rows. A row that no retraction has to find has a checksum there in place of its values, which halves the
+// place sets the key of the current row in Rows, after so many of its bytes. A row that no retraction has to find has a checksum there in place of its values, which halves the
 // state. Equal rows may then be in several entries.
-func (j *Join) place(key string, row value.Row, whole bool) {
-	if j.own = append(j.own[:0], key...); whole {
+func (j *Join) place(prefix int, row value.Row, whole bool) {
+	if j.own = j.own[:prefix]; whole {
 		j.own = value.AppendRowKey(j.own, row)
 	} else {
 		j.own = binary.BigEndian.AppendUint32(append(j.own, 0), crc32.Checksum(j.packed, checksums))
@@ -253,7 +280,9 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 		if e.Key[len(key):] >= to {
 			return false
 		}
-		c.pacer.work++
+		if c.pacer.work++; change.Sign < 0 {
+			c.revisited++
+		}
 		count, row, before := c.counted(e)
 		if unused == nil {
 			unused = c.row(j.Widths[0] + j.Widths[1])

@@ -118,6 +118,8 @@ func (n *Node) Kind() logical.Kind {
 		return logical.Calls
 	case *Results:
 		return logical.Results
+	case *CurrentTime:
+		return logical.Now
 	}
 	if len(n.Inputs) == 0 {
 		return logical.Scan
@@ -221,6 +223,8 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 		r[mainRole], r[rowsRole], r[indexRole] = after(0, o.Searches), after(0, o.Rows), after(timeBytes, o.Ends)
 		r[waitingRole] = Stored{table: o.Found, ofRow: o.hashOfFound}
 	case *Calls:
+		r[mainRole].table = o.Last
+	case *CurrentTime:
 		r[mainRole].table = o.Last
 	case *Results:
 		r[mainRole].table, r[rowsRole].table = o.Highest, o.Rows

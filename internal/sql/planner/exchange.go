@@ -120,7 +120,7 @@ func place(n *operator.Node) placement {
 		return placeBy(n, o.Partition)
 	case *operator.Lead:
 		return placeBy(n, o.Partition)
-	case *operator.Calls, *operator.Results:
+	case *operator.Calls, *operator.Results, *operator.CurrentTime:
 		return placeBy(n, nil)
 	case *operator.Latest:
 		return placeBy(n, o.Key)
@@ -243,7 +243,7 @@ func (p *Plan) ReadsOrder() (reads bool) {
 	for _, s := range p.Stages {
 		walk(s.Root, 0, func(n *operator.Node, _ int) {
 			switch o := n.Operator.(type) {
-			case *operator.Join, *operator.Panes, *operator.Values:
+			case *operator.Join, *operator.Panes, *operator.Values, *operator.CurrentTime:
 			case *operator.Group:
 				reads = reads || slices.ContainsFunc(o.List, isOrdered)
 			default:

@@ -145,7 +145,12 @@ func collect(terms []*term, is func(*term) bool) (found []*term) {
 // group aggregates by keys, and changes terms so that they read the result.
 // totals are the values of the keys of groups that also exist without rows.
 func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...value.Row) *relation {
-	calls := collect(terms, func(t *term) bool { return t.aggregate != nil && t.aggregate.over == nil })
+	if r, by := p.clockColumns(r, slices.Concat(keys, collect(terms, isGrouped))); by != nil {
+		decided := func(t *term) *term { return p.substitute(t, by) }
+		copy(terms, mapped(terms, decided))
+		return p.group(r, at, mapped(keys, decided), terms, totals...)
+	}
+	calls := collect(terms, isGrouped)
 	r, columns := p.extend(r, keys...)
 	replaced, next := map[string]*column{}, &relation{delay: r.delay, key: []*column{}}
 	for i, c := range columns {
@@ -195,6 +200,7 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 		about += ": " + nameColumns(next.layout[len(step.Key):])
 	}
 	next.node = r.then(step, "%s", about).node
+	notesOf(next.node).passes, notesOf(next.node).reads = []*column{}, slices.Concat(p.references(next.layout[:len(step.Key)]), calls)
 	for i, t := range terms {
 		terms[i] = p.replace(t, replaced)
 	}

@@ -53,6 +53,7 @@ func (p *planner) pairing(left, right *relation, on []*term) (operator.Pairing, 
 	}
 	if rest != nil {
 		pairing.Condition = p.compile(p.conjunction(rest), pairs)
+		notesOf(left.node).on = rest
 	}
 	return pairing, pairs
 }
@@ -75,9 +76,14 @@ func (p *planner) joinNode(step operator.Operator, kind string, left, right *rel
 func (p *planner) join(left, right *relation, at int, on []*term, outer [2]bool, semi bool) *relation {
 	left, on = p.prepareSide(left, on)
 	right, on = p.prepareSide(right, on)
-	if after, plain := divide(on, func(t *term) bool { return t.has(external) }); after != nil && outer == [2]bool{} && !semi {
+	if slices.ContainsFunc(on, readsNow) { // a release has refused that, so it may make the rows update
+		defer func(before bool) { p.expires = before }(p.expires)
+		p.expires = true
+	}
+	if after, plain := divide(on, func(t *term) bool { return t.has(external) || readsNow(t) }); after != nil && outer == [2]bool{} && !semi {
 		return p.filter(p.join(left, right, at, plain, outer, semi), after)
 	}
+	left, right, on = p.clockInJoin(left, right, on)
 	pairing, r := p.pairing(left, right, on)
 	step := &operator.Join{Pairing: pairing, Outer: outer, Semi: semi, Rows: [2]*operator.Table{p.Store.NewTable(), p.Store.NewTable()}}
 	step.Retracts = [2]bool{left.updating, right.updating}

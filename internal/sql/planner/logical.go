@@ -25,6 +25,11 @@ type notes struct {
 	exchange string    // see logical.Node
 	packed   []*column // the right side of ASOF JOIN
 	order    []*column // of a rank
+	// reads has all that a filter, projection or group computes, and passes the columns of its input that its result has. Both are nil for other nodes.
+	reads   []*term
+	passes  []*column
+	on      []*term // as joinKey: the conditions that decide about each pair
+	ordered *term   // see operator.DynamicFilter.Value
 }
 
 type clause struct {
@@ -266,6 +271,9 @@ func (d *describing) join(n *operator.Node, node *logical.Node) {
 	switch o := n.Operator.(type) {
 	case *operator.Join:
 		outer = o.Outer
+		if t := notesOf(n).ordered; t != nil {
+			node.OrderedBy = d.term(t)
+		}
 		if o.Semi {
 			kinds = map[[2]bool]string{{}: "EXISTS", {true, false}: "NOT EXISTS"}
 		}

@@ -18,9 +18,10 @@ type Sort struct {
 // NewShown is New for a result that the caller sorts by Plan.Order. final says that the caller only needs the last rows if the input
 // ends, and that the state ends with the run.
 func NewShown(catalog *Catalog, q *syntax.Query, final bool) (*Plan, error) {
-	p := newPlanner(catalog)
-	p.shown, p.final, p.presented = q.Order, final, true
-	return p.Plan, syntax.Catch(func() { p.finish(p.query(q, nil)) })
+	return planned(catalog, func(p *planner) {
+		p.shown, p.final, p.presented = q.Order, final, true
+		p.finish(p.query(q, nil))
+	})
 }
 
 // shows reports whether a query has the ORDER BY of NewShown.

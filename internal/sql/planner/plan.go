@@ -42,6 +42,8 @@ type Catalog struct {
 	Find func(from *syntax.From) *Table
 	// Uncorrected has functions compute what a release did, so that its state can be converted.
 	Uncorrected bool
+	// AtArrival has a condition on rows that do not update read now() once for each row, as a release did.
+	AtArrival bool
 }
 
 // Plan is a query that can run.
@@ -66,8 +68,12 @@ type Plan struct {
 	Unbounded []syntax.Name
 	// Lateness is Catalog.Lateness, if the plan has an operator that it applies to.
 	Lateness int64
-	// Ticks is set if it depends on processing time.
+	// Ticks is set if it depends on the processing time of its rows.
 	Ticks bool
+	// FollowsClock is set if rows enter and leave its result as now() changes.
+	FollowsClock bool
+	// AtArrival has the offset of each condition that reads now() only when a row arrives.
+	AtArrival []int
 	// ReadsClock is set if an expression has the current time.
 	ReadsClock bool
 	// UsesClock is set if the result depends on such an expression.
@@ -150,6 +156,7 @@ type planner struct {
 	catalog   *Catalog
 	shown     []syntax.Order // see NewShown
 	final     bool
+	expires   bool    // conditions follow the clock also on rows that do not update
 	inputs    []Input // by Source of leaves, until a stage numbers its own
 	with      map[string]*view
 	keys      map[string]string     // see intern
@@ -173,8 +180,7 @@ func newPlanner(catalog *Catalog) *planner {
 // New plans a query. If into is set, the result is converted to its columns: those of names, or all in their order. The error is a
 // *syntax.Error.
 func New(catalog *Catalog, q *syntax.Query, into *syntax.Table, names []syntax.Name) (*Plan, error) {
-	p := newPlanner(catalog)
-	return p.Plan, syntax.Catch(func() {
+	return planned(catalog, func(p *planner) {
 		for i, name := range names {
 			if slices.ContainsFunc(names[:i], func(earlier syntax.Name) bool { return earlier.Text == name.Text }) {
 				p.refuseIgnored(name.At, "INSERT lists the column %s twice", name.Text)
@@ -196,8 +202,7 @@ func New(catalog *Catalog, q *syntax.Query, into *syntax.Table, names []syntax.N
 // NewView is New for a materialized view, whose rows are deleted when the query forgets their keys. If they can't be, Plan.Unbounded says so at the
 // position at. reserved is the name of the field that a result gets if it updates.
 func NewView(catalog *Catalog, q *syntax.Query, at int, reserved string) (*Plan, error) {
-	p := newPlanner(catalog)
-	return p.Plan, syntax.Catch(func() {
+	return planned(catalog, func(p *planner) {
 		r := p.query(q, nil)
 		if r.key == nil {
 			r.key = derivedKey(r)
@@ -361,7 +366,13 @@ func (p *planner) finish(r *relation) {
 	}
 	p.result = columns
 	p.addStage(r.input(), nil)
+	for _, s := range p.Stages {
+		p.addDynamicFilters(s.Root, nil)
+	}
 }
+
+// NeedsTicks reports whether the result can change without input.
+func (p *Plan) NeedsTicks() bool { return p.Ticks || p.FollowsClock }
 
 // addStage ends a stage, and numbers its inputs.
 func (p *planner) addStage(root *operator.Node, call *syntax.Function) {

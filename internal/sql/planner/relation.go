@@ -21,6 +21,8 @@ type column struct {
 	carried int
 	// watermarked is set for the column that WATERMARK FOR names.
 	watermarked bool
+	// rises is set for the column of operator.CurrentTime.
+	rises bool
 	// definition is what computes it; nil: its operator says so. alias is the name of an aggregate. Both are for the logical plan.
 	definition *term
 	alias      string
@@ -190,6 +192,7 @@ func (p *planner) project(r *relation, items []binding) *relation {
 		terms[i] = items[i].term
 		nameAggregate(items[i])
 	}
+	r = p.selectByClock(r, terms)
 	r, columns := p.compute(r, terms, false)
 	r.scope = make([]binding, len(items))
 	for i, item := range items {
@@ -230,6 +233,7 @@ func (p *planner) compute(r *relation, terms []*term, keep bool) (*relation, []*
 		}
 		columns = append(columns, c)
 	}
+	notesOf(next.node).passes, notesOf(next.node).reads = slices.Clone(next.layout), slices.DeleteFunc(slices.Clone(terms), isColumn)
 	if next.node.About = "Select " + nameColumns(next.layout); slices.Equal(next.layout, r.layout) {
 		next.node = r.node
 	}
@@ -242,19 +246,29 @@ func (p *planner) compute(r *relation, terms []*term, keep bool) (*relation, []*
 	return next, columns
 }
 
+func isColumn(t *term) bool { return t.column != nil }
+
 // filter returns the rows for which all conditions are true.
 func (p *planner) filter(r *relation, conditions []*term) *relation {
 	// Conditions that call nothing come first, to save calls and state.
 	plain, others := divide(conditions, func(t *term) bool { return !t.has(external) })
+	var timed []*term
+	if p.followsClock(r, plain) {
+		timed, plain = divide(plain, readsNow)
+	}
 	r, plain = p.filterEarly(r, plain)
 	if len(plain) > 0 {
 		condition := p.conjunction(plain)
 		r = r.then(&operator.Filter{Condition: p.evaluate(condition, r)}, "Filter %s", condition.text)
 		noteClause(r.node, "WHERE", plain...)
+		notesOf(r.node).passes, notesOf(r.node).reads = slices.Clone(r.layout), plain
 		r.node.Operands = p.compared(condition, r, nil)
 		if !r.version.survives(condition) {
 			r.version = nil
 		}
+	}
+	if timed != nil {
+		r = p.filterByClock(r, timed)
 	}
 	for _, t := range others {
 		if t.op == "NOT" && isSemiJoin(t.args[0]) && !p.looksUpNotIn(t.args[0]) {
@@ -262,7 +276,7 @@ func (p *planner) filter(r *relation, conditions []*term) *relation {
 		} else if isSemiJoin(t) {
 			r = p.semiJoin(r, t, false)
 		} else {
-			prepared, terms := p.prepare(r, []*term{t})
+			prepared, terms := p.prepareExternal(r, []*term{t})
 			r = p.filter(prepared, terms)
 		}
 	}
@@ -327,8 +341,16 @@ func divide(terms []*term, first func(*term) bool) (yes, no []*term) {
 // external reports whether a term needs an operator of its own.
 func external(t *term) bool { return t.function != nil || t.subquery != nil }
 
-// prepare adds a column for each call of a user's function and each subquery, and returns terms that read these.
+// prepare is prepareExternal, and also adds a column for each condition on the current time if the rows update.
 func (p *planner) prepare(r *relation, terms []*term) (*relation, []*term) {
+	if r, terms = p.prepareExternal(r, terms); r.updating {
+		r = p.decideByClock(r, terms)
+	}
+	return r, terms
+}
+
+// prepareExternal adds a column for each call of a user's function and each subquery, and returns terms that read these.
+func (p *planner) prepareExternal(r *relation, terms []*term) (*relation, []*term) {
 	var visit func(t *term) *term
 	visit = func(t *term) *term {
 		if c := r.computed[t.key]; c != nil && slices.Contains(r.layout, c) {

@@ -114,6 +114,17 @@ func AppendKey(dst []byte, v any) []byte {
 	return append(dst, keyEnd)
 }
 
+// KeyRange returns the beginning and the end of the keys of all numbers, or of all dates and timestamps, if v is one.
+func KeyRange(v any) (first, end string, ok bool) {
+	switch v.(type) {
+	case int64, float64, *Decimal:
+		return string(rune(keyNegative)), string(rune(keyPositive + 1)), true
+	case Timestamp, Date:
+		return string(rune(keyTime)), string(rune(keyTime + 1)), true
+	}
+	return "", "", false
+}
+
 // AppendRowKey is AppendKey for a row or an array.
 func AppendRowKey(dst []byte, row Row) []byte {
 	dst = append(dst, keyArray)

@@ -1,0 +1,35 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/sql/planner"
+)
+
+// A release has read now() once for each row, so its state lacks the rows that would have to expire. Such state keeps that plan until it
+// is rebuilt. The format of its keys tells the two apart; see spec/sql.md.
+
+// planAtArrival returns the plan by which a release has run the statements of p, if that can replace p in a running bolt; otherwise nil.
+func planAtArrival(statements []string, p *planner.Plan) *planner.Plan {
+	if !p.FollowsClock || len(p.Stages) > 1 { // each stage would have to choose the same
+		return nil
+	}
+	released, err := replanAs(statements, release{atArrival: true})
+	if err != nil || released.FollowsClock {
+		return nil
+	}
+	sameKey := (released.Key == nil) == (p.Key == nil) && slices.Equal(released.Key, p.Key)
+	if !sameKey {
+		return nil
+	}
+	return released
+}
+
+// warnOfArrival is called after the restore.
+func (k *keeper) warnOfArrival() {
+	isFirstTask := k.peers == nil || k.peers.Index == 0
+	if k.atArrival != nil && !k.plan.FollowsClock && isFirstTask {
+		k.log.Warn("rows do not leave the result as now() advances, because the query's state was stored without them",
+			"hint", "run it once with --rebuild and the name of its table")
+	}
+}

@@ -1,0 +1,237 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// A condition that reads now() has to be decided again as time passes. So it becomes a join with operator.CurrentTime, and rows enter and
+// leave the result. That makes them update, which a release did not. Therefore a condition on rows that only append follows the clock
+// only if the result updates anyway, and all operators by time stay what they are. Otherwise it reads the clock once, as PROCTIME() always does.
+
+// planned returns the plan that build makes, with conditions that follow the clock where they can.
+func planned(catalog *Catalog, build func(*planner)) (*Plan, error) {
+	p := newPlanner(catalog)
+	err := syntax.Catch(func() { build(p) })
+	if err != nil || p.AtArrival == nil || catalog.AtArrival || !p.Updating {
+		return p.Plan, err
+	}
+	if p.final && !slices.ContainsFunc(p.Stages, (*Stage).endless) { // the time of its short run will do
+		p.AtArrival = nil
+		return p.Plan, nil
+	}
+	expiring := newPlanner(catalog)
+	expiring.expires = true
+	if syntax.Catch(func() { build(expiring) }) != nil || expiring.operatorsByTime() != p.operatorsByTime() {
+		return p.Plan, nil
+	}
+	return expiring.Plan, nil
+}
+
+// operatorsByTime counts the operators that need a time attribute, which rows that update do not have.
+func (p *Plan) operatorsByTime() (count int) {
+	for _, s := range p.Stages {
+		walk(s.Root, 0, func(n *operator.Node, _ int) {
+			if n.GoesByTime() {
+				count++
+			}
+		})
+	}
+	return count
+}
+
+func isNow(t *term) bool {
+	return t.volatile && (t.op == "NOW" || t.op == "CURRENT_TIMESTAMP" || t.op == "LOCALTIMESTAMP")
+}
+
+func readsNow(t *term) bool { return t.has(isNow) }
+
+// isScalar reports whether a term can be computed from one row alone.
+func isScalar(t *term) bool {
+	return !t.has(func(t *term) bool { return t.column == nil && t.build == nil || t.aggregate != nil })
+}
+
+// followsClock reports whether some conditions on the rows of a relation read now(), and follow it. It notes those that do not.
+func (p *planner) followsClock(r *relation, conditions []*term) bool {
+	reads := collect(conditions, isNow)
+	if reads != nil && !r.updating && !p.expires {
+		p.AtArrival = append(p.AtArrival, reads[0].at)
+		return false
+	}
+	return reads != nil
+}
+
+// currentTime returns a table with one row, and changes terms so that they read the time from it.
+func (p *planner) currentTime(terms []*term) *relation {
+	reads := collect(terms, isNow)
+	at := reads[0].at
+	r := p.values(at, [][]*syntax.Expr{{}}).then(&operator.CurrentTime{Last: p.Store.NewTable()}, "Current time")
+	now := p.newColumn(at, "now()", value.TimestampKind.Type(), nil)
+	r.layout, r.updating, now.rises, p.FollowsClock = []*column{now}, true, true, true
+	by := map[string]*term{}
+	for _, t := range reads {
+		by[t.key] = p.reference(t.at, now)
+	}
+	p.substituteAll(terms, by)
+	return r
+}
+
+// substituteAll is substitute for each of some terms, in place.
+func (p *planner) substituteAll(terms []*term, by map[string]*term) {
+	for i, t := range terms {
+		terms[i] = p.substitute(t, by)
+	}
+}
+
+// joinClock returns the rows of r with the values that terms compute from the time alone, and changes terms so that they read these.
+// The join then has nothing to do while current_date stays the same. With filters, the terms are its conditions.
+func (p *planner) joinClock(r *relation, terms []*term, filters bool) *relation {
+	parts := collect(terms, func(t *term) bool {
+		return readsNow(t) && t.within(nil) && !t.has(func(t *term) bool { return t.volatile && !isNow(t) })
+	})
+	computed := slices.Clone(parts)
+	clock, columns := p.compute(p.currentTime(computed), computed, false)
+	by := map[string]*term{}
+	for i, t := range parts {
+		by[t.key] = p.reference(t.at, columns[i])
+	}
+	p.substituteAll(terms, by)
+
+	step := &operator.Join{Rows: [2]*operator.Table{p.Store.NewTable(), p.Store.NewTable()}, Retracts: [2]bool{r.updating, true}}
+	step.Widths = [2]int{len(r.layout), len(clock.layout)}
+	next := *r
+	next.layout, next.times, next.updating, next.version = slices.Concat(r.layout, clock.layout), maps.Clone(r.times), true, nil
+	var on []*term
+	if filters { // also equalities, because a key would hide that rows expire
+		on = terms
+		step.Condition, notesOf(r.node).on = p.evaluate(p.conjunction(on), &next), on
+	}
+	next.node = p.joinNode(step, "Join", r, clock, on)
+	next.node.Optional = true
+	if !slices.ContainsFunc(on, func(t *term) bool { return p.floorOf(t, r, clock) != nil }) {
+		p.Unbounded = append(p.Unbounded, syntax.Name{At: parts[0].at, Text: "all rows are kept for a condition on the current time, unless it is like ts > now() - INTERVAL '7 days'"})
+	}
+	return &next
+}
+
+// filterByClock returns the rows for which conditions with now() are true at each moment.
+func (p *planner) filterByClock(r *relation, conditions []*term) *relation {
+	next, _ := p.compute(p.joinClock(r, conditions, true), p.references(r.layout), false)
+	return next
+}
+
+// clockColumns returns a relation with a column for each condition in terms that follows the clock, and these by the keys of the conditions.
+// Without any, it returns r and nil.
+func (p *planner) clockColumns(r *relation, terms []*term) (*relation, map[string]*term) {
+	conditions := collect(terms, func(t *term) bool {
+		return t.shape.Type.Kind == value.Boolean && readsNow(t) && isScalar(t) && t.within(r.layout)
+	})
+	if !p.followsClock(r, conditions) {
+		return r, nil
+	}
+	decided := slices.Clone(conditions)
+	joined := p.joinClock(r, decided, false)
+	next, columns := p.compute(joined, slices.Concat(p.references(r.layout), decided), false)
+	by := map[string]*term{}
+	for i, t := range conditions {
+		by[t.key] = p.reference(t.at, columns[len(r.layout)+i])
+	}
+	return next, by
+}
+
+// decideByClock is clockColumns, and changes terms so that they read the columns.
+func (p *planner) decideByClock(r *relation, terms []*term) *relation {
+	r, by := p.clockColumns(r, terms)
+	if by != nil {
+		p.substituteAll(terms, by)
+	}
+	return r
+}
+
+// selectByClock is decideByClock for the items of SELECT. Without FROM, they are parameters of the enclosing query, so all follow the clock.
+func (p *planner) selectByClock(r *relation, items []*term) *relation {
+	_, isConstant := r.node.Operator.(*operator.Values)
+	if isConstant && len(r.layout) == 0 && p.followsClock(r, items) {
+		return p.currentTime(items)
+	}
+	return p.decideByClock(r, items)
+}
+
+// clockInJoin returns the sides and conditions of an outer or semi join, with columns in place of now().
+func (p *planner) clockInJoin(left, right *relation, on []*term) (_, _ *relation, _ []*term) {
+	on = slices.Clone(on)
+	left = p.decideByClock(left, on)
+	right = p.decideByClock(right, on)
+	if slices.ContainsFunc(on, readsNow) { // a condition on both sides
+		left = p.joinClock(left, on, false)
+	}
+	return left, right, on
+}
+
+// floorOf returns a term of the right side below which the left side's value never meets a condition again, or nil.
+func (p *planner) floorOf(condition *term, left, right *relation) *term {
+	c, ok := p.comparisonOf(condition, left, right)
+	if !ok || c.op[0] == '<' {
+		return nil
+	}
+	days, rises := fallsBack(c.threshold)
+	switch {
+	case !rises:
+		return nil
+	case days == 0:
+		return c.threshold
+	case !c.threshold.shape.Type.Kind.Temporal():
+		return nil
+	}
+	return p.apply(condition.at, "-", c.threshold, p.literal(condition.at, value.Interval{Micros: days * value.Day}))
+}
+
+// fallsBack reports whether a term rises with the current time, and returns by how many days it can fall below an earlier value.
+// A local time does when daylight saving time ends, and a month before 31 March begins again on 28 February.
+func fallsBack(t *term) (days int64, rises bool) {
+	if c := t.column; c != nil {
+		if c.rises || c.definition == nil {
+			return 0, c.rises
+		}
+		return fallsBack(c.definition)
+	}
+	varying, constants := divide(t.args, func(arg *term) bool { return !arg.shape.Constant })
+	if len(varying) != 1 || t.build == nil {
+		return 0, false
+	}
+	var constant any
+	if len(constants) > 0 && value.Catch(func() { constant = constants[0].shape.Eval(nil) }) != nil {
+		return 0, false
+	}
+	days, rises = fallsBack(varying[0])
+	result := t.shape.Type.Kind
+	switch {
+	case !result.Temporal() && !result.Numeric():
+		return 0, false
+	case t.op == "+", t.op == "-" && varying[0] == t.args[0]:
+		if interval, is := constant.(value.Interval); is && interval.Months != 0 || value.KindOf(constant) == value.Text {
+			days++
+		}
+	case t.op == "AT TIME ZONE", t.op == "FROM TIME ZONE", t.op == "TIMESTAMPADD":
+		days++
+	case t.op == "*":
+		rises = rises && value.KindOf(constant).Numeric() && value.ToFloat(constant) > 0
+	case isEpoch(t, constant), isCast(t), t.op == "DATE", t.op == "DATE_TRUNC", t.op == "FLOOR":
+	default:
+		return 0, false
+	}
+	return days, rises
+}
+
+// isEpoch reports whether a call with one constant operand returns the seconds since 1970.
+func isEpoch(t *term, constant any) bool {
+	part, _ := constant.(string)
+	return strings.HasSuffix(t.op, "DATE_PART") && strings.EqualFold(part, "epoch")
+}
+
+func isCast(t *term) bool { return strings.HasPrefix(t.op, "CAST ") }
