@@ -220,6 +220,7 @@ func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) error 
 		if p, err = p.recoded(t.file, l); err != nil {
 			return fmt.Errorf("resume in %s: %w", t.name, err)
 		}
+		t.warnOfSplitLine(p, task, l)
 		if err := t.resume(p, l); !errors.Is(err, io.EOF) {
 			return err
 		}

@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"strings"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -103,4 +105,20 @@ func (f *followed) warnOfUnfinished(patience time.Duration) {
 	}
 	f.task.Logger.Warn("the last record of a followed file has no line break or is incomplete, so it is not read yet: "+fix,
 		slog.String("file", names[0]), slog.Int("files", len(names)))
+}
+
+// warnOfSplitLine warns if a file has grown within the last line that was read of it, so that only a part of this line was emitted.
+func (t *tail) warnOfSplitLine(p place, task *gstorm.TaskContext, l line.Limits) {
+	around := make([]byte, 2)
+	if p.Offset == 0 || t.info.Size() <= p.Offset || t.packed {
+		return
+	}
+	if _, err := t.file.ReadAt(around, p.Offset-1); err != nil { // reading the file reports that
+		return
+	}
+	wasWhole := strings.ContainsAny(string(around), "\r\n") || l.IsJSON() // a part of a JSON value is invalid
+	if !wasWhole && t.plain(l) {
+		task.Logger.Warn("a line was read before its writer had finished it, so its row may be wrong: correct that row. For files that grow, set the option follow, which also works with --catch-up",
+			slog.String("file", t.name), slog.Int64("line", p.Line))
+	}
 }

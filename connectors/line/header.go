@@ -195,7 +195,8 @@ func (h *header) splitsNumber(row []string) bool {
 }
 
 // values returns what is emitted for a row.
-func (h *header) values(row []string, text string, all bool) ([]any, error) {
+func (h *header) values(row []string, text string, all bool) (_ []any, err error) {
+	defer func() { h.totals.incomplete = h.totals.incomplete || err != nil }()
 	if len(row) < h.width || slices.ContainsFunc(row[h.width:], func(cell string) bool { return cell != "" }) {
 		return nil, fmt.Errorf("the number of its cells is %d, but that of the columns is %d", len(row), h.width)
 	}
@@ -218,7 +219,6 @@ func (h *header) values(row []string, text string, all bool) ([]any, error) {
 		if cell == "" {
 			continue
 		}
-		var err error
 		if values[i], err = c.convert(cell); err != nil {
 			return nil, fmt.Errorf("column %s: %w", c.name, err)
 		}

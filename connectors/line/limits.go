@@ -100,6 +100,9 @@ func (l Limits) OfJSON(v catalog.Values) Limits {
 	return l
 }
 
+// IsJSON reports whether OfJSON has made the limits.
+func (l Limits) IsJSON() bool { return l.json }
+
 // Absent returns what warns of fields that the objects lack; nil: no fields are taken from objects in JSON.
 func (l Limits) Absent() *absent.Watch { return l.absent }
 

@@ -14,6 +14,8 @@ var totalLabels = []string{"total", "totals", "grand total", "sum", "summe", "ge
 type totals struct {
 	rows int
 	sums []float64 // by the position in header.wanted
+	// incomplete is set if a malformed row is not in the sums.
+	incomplete bool
 }
 
 // add adds the values of a row of data.
@@ -53,11 +55,21 @@ func (t *totals) match(row []string, wanted []column) bool {
 			value, _ := c.convert(row[c.at]) // an invalid cell is no sum, and is reported with its row
 			n, _ = floatOf(value)
 		}
-		if n != 0 && math.Abs(n-t.sums[i]) <= 1e-9*math.Abs(n) {
+		if n != 0 && t.isSum(n, t.sums[i]) {
 			return true
 		}
 	}
 	return false
+}
+
+// isSum reports whether a number can be the total of the rows so far, of which those that could be read have a sum.
+func (t *totals) isSum(n, sum float64) bool {
+	const halfCent, mostShare = 0.005, 0.01
+	rounding := min(halfCent*float64(t.rows+1), mostShare*math.Abs(n)) // a spreadsheet adds the numbers before it rounds them
+	if math.Abs(n-sum) <= max(rounding, 1e-9*math.Abs(n)) {
+		return true
+	}
+	return t.incomplete && math.Abs(n) > math.Abs(sum)
 }
 
 func isTotalLabel(cell string) bool {

@@ -21,6 +21,8 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 	var unwritten []sink.Unwritten
 	var letters []*deadletters.Letter
 	var places, indexes []int // of their tuples in unwritten, and in the group
+	// Checkpoints do not store the failures, so a job that runs in short parts would never reach the limit.
+	isLastChance := b.Letters.Max > 0 && b.Env.Checkpoints.IsEnding() && (b.Env.CatchUp || b.Env.Drain.State().AtEndOfInput())
 	for i, t := range g.Tuples() {
 		u := sink.Unwritten{Tuple: t, Failures: g.Failures(i) + 1}
 		switch failures := max(givenUp, u.Failures); {
@@ -31,11 +33,12 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 		case badtuple.Is(refused[i]) && b.Letters.List == nil:
 			b.Lose(1, report.LossReason(b.causeOf(refused[i])))
 			u.Dead = true
-		case badtuple.Is(refused[i]), redelivery.Exhausted(failures, b.Letters.Max, false):
+		case badtuple.Is(refused[i]), redelivery.Exhausted(failures, b.Letters.Max, isLastChance):
 			letter, invalid := b.letter(g, t, failures, refused[i])
 			if invalid != nil {
 				return invalid
 			}
+			letter.MayWait = !badtuple.Is(refused[i])
 			letters, places, indexes = append(letters, letter), append(places, len(unwritten)), append(indexes, i)
 		}
 		unwritten = append(unwritten, u)

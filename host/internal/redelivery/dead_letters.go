@@ -43,7 +43,7 @@ type DeadLetterOptions struct {
 	Checkpoint func()
 	// Overwrites is the ID of a sink in which a replay can replace a newer row; "": there is none.
 	Overwrites string
-	// Stream gets each new letter, also if the list is full; nil: the topology reads none.
+	// Stream gets each new letter, also if the list is full unless it is Letter.MayWait; nil: the topology reads none.
 	Stream *Stream
 	// Gate is the task's checkpoint.Gate.
 	Gate interface {
@@ -142,12 +142,12 @@ func (r *DeadLetters) emit(list []*deadletters.Letter, n int, err error) (int, e
 	if r.Stream == nil {
 		return n, err
 	}
-	if isFull(err) {
-		r.WarnOnce("only streamed", 0, "the dead-letter list has no room, so further dead letters are only in their stream, and can't be replayed: replay or drop letters, or raise "+gstorm.RetryDeadLetters)
-		for _, l := range list[n:] {
-			l.ID = cmp.Or(l.ID, deadletters.UnlistedID())
+	for isFull(err) && !list[n].MayWait {
+		r.WarnOnce("only streamed", 0, "the dead-letter list has no room, so further bad rows are only in their stream, and can't be replayed: replay or drop letters, or raise "+gstorm.RetryDeadLetters)
+		list[n].ID = cmp.Or(list[n].ID, deadletters.UnlistedID())
+		if n++; n == len(list) {
+			err = nil
 		}
-		n, err = len(list), nil
 	}
 	fresh := slices.DeleteFunc(slices.Clone(list[:n]), func(l *deadletters.Letter) bool { return l.Replays > 0 || l.Known })
 	if refusal := r.Stream.Emit(fresh); refusal != nil {

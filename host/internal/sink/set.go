@@ -24,6 +24,8 @@ const (
 	remindAfter = 10 * time.Second
 	// failureInterval is how often a checkpoint that waits checks whether the sink fails.
 	failureInterval = 250 * time.Millisecond
+	// roundsForLetters is how many checkpoints follow the last attempt at the end: one has the dead letter, and one writes it to a sink.
+	roundsForLetters = 2
 )
 
 // Task is what checkpoints need of the task that writes an outbox.
@@ -223,7 +225,7 @@ func (s *Set) MoreToWrite(ending bool) bool {
 	if ending {
 		s.rounds++
 	}
-	return s.rounds < redelivery.FinalAttempts
+	return s.rounds < redelivery.FinalAttempts+roundsForLetters
 }
 
 // Healthy reports whether no sink has failed its last write or was given up. What they have left is then only the latest of a backlog.

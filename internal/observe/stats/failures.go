@@ -94,6 +94,9 @@ type DeadLetter struct {
 	Replays   int          `json:"replays"` // how often a replay has failed
 	// MaybeHandled says that it was imported from a file, so a replay may repeat a tuple that was handled after a crash.
 	MaybeHandled bool `json:"maybe_handled,omitempty"`
+	// Dir is its state directory, for gstorm run. LeftOver says that this state is gone, so the current one may have read its row again.
+	Dir      string `json:"dir,omitempty"`
+	LeftOver bool   `json:"left_over,omitempty"`
 }
 
 // The states of a DeadLetter.

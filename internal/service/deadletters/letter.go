@@ -38,6 +38,8 @@ type Letter struct {
 	FormerStream string `json:"former_stream,omitempty"`
 	// Known is set by Journal.Put if it has the letter already.
 	Known bool `json:"-"`
+	// MayWait is set if its tuple has only run out of attempts. While the queue is full, it is retried, because a fix may let it succeed.
+	MayWait bool `json:"-"`
 
 	Storage  Storage `json:"storage,omitempty"`
 	Sequence int     `json:"sequence,omitempty"` // orders checkpointed letters with the same First
@@ -46,6 +48,8 @@ type Letter struct {
 	// These belong to a list's copy of a checkpointed letter.
 	Dropped    bool   `json:"dropped,omitempty"`    // its worker has to remove it
 	Submission string `json:"submission,omitempty"` // the ID of the topology on a cluster
+	// Dir is the state directory of a local run whose checkpoints have the letter, or had it.
+	Dir string `json:"dir,omitempty"`
 }
 
 // Storage says where a letter is stored.
@@ -61,6 +65,9 @@ const (
 // IsCopy reports whether a letter of a list is the copy of a checkpointed one.
 func (l *Letter) IsCopy() bool { return l.Storage == InCheckpoint }
 
+// IsLeftOver reports whether a letter of a list is of a local state that was deleted or emptied.
+func (l *Letter) IsLeftOver() bool { return l.Storage == InList && l.Dir != "" }
+
 // noteFailure records a failed replay.
 func (l *Letter) noteFailure(at time.Time, cause stats.FailureCause) {
 	l.Asked, l.Last, l.Cause = false, at, cause
@@ -74,6 +81,7 @@ func (l *Letter) Show() stats.DeadLetter {
 		ID: l.ID, Component: l.Component, Task: l.Task, Stream: l.Stream, Message: l.Message, Fields: l.Fields, Failures: l.Failures,
 		First: l.First, Last: l.Last, Cause: l.Cause, CauseID: l.Cause.ID(), State: stats.LetterWaiting, Replays: l.Replays, MaybeHandled: l.MaybeHandled,
 	}
+	shown.Dir, shown.LeftOver = l.Dir, l.IsLeftOver()
 	if shown.Fields == nil {
 		shown.Fields = []string{}
 	}

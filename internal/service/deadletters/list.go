@@ -42,6 +42,7 @@ func (e *FullError) Error() string {
 type List struct {
 	path       string
 	worthwhile int64
+	dir        string // see OfState
 
 	mu     sync.Mutex // guards all below
 	file   *os.File   // nil if it is not open
@@ -57,6 +58,33 @@ type List struct {
 
 // At returns the list in a file. The file is created only when there are letters.
 func At(path string) *List { return &List{path: path, worthwhile: worthwhile} }
+
+// OfState limits the list to what concerns the state in a directory, given by its absolute path. Several states can have one topology name, and
+// each must only get its own letters. It is called before the list is used.
+func (l *List) OfState(dir string) *List {
+	l.dir = dir
+	return l
+}
+
+// own returns some letters without the copies of other states that still exist.
+func (l *List) own(letters []*Letter) (own []*Letter) {
+	if l.dir == "" {
+		return letters
+	}
+	exists := map[string]bool{}
+	for _, letter := range letters {
+		hasOtherDir := letter.Dir != "" && letter.Dir != l.dir
+		isForeign := hasOtherDir && letter.IsCopy() && !letter.Dropped // a drop also holds for a copied state
+		if _, known := exists[letter.Dir]; isForeign && !known {
+			_, err := os.Stat(letter.Dir)
+			exists[letter.Dir] = !errors.Is(err, fs.ErrNotExist)
+		}
+		if !isForeign || !exists[letter.Dir] {
+			own = append(own, letter)
+		}
+	}
+	return own
+}
 
 // Path returns the path of the file.
 func (l *List) Path() string { return l.path }
@@ -95,7 +123,7 @@ func (l *List) Changed() bool {
 // not their values.
 func (l *List) All() (all []Letter, damaged int, err error) {
 	err = l.with(false, func() error {
-		for _, letter := range l.index.all() {
+		for _, letter := range l.own(l.index.all()) {
 			all = append(all, *letter)
 		}
 		damaged = l.index.damaged
@@ -117,7 +145,7 @@ func (l *List) Count() int {
 	if err := l.look(); err != nil {
 		return int(l.counted.Load())
 	}
-	count := len(l.index.all())
+	count := len(l.own(l.index.all()))
 	l.counted.Store(int64(count))
 	return count
 }
@@ -270,7 +298,7 @@ func (l *List) mark(c stats.LetterChoice, may func(*Letter) bool, as func(ids []
 			chosen[id] = true
 		}
 		var ids []string
-		for _, letter := range l.index.all() {
+		for _, letter := range l.own(l.index.all()) {
 			if (c.All || chosen[letter.ID] || chosen[letter.Cause.ID()]) && (may == nil || may(letter)) {
 				ids = append(ids, letter.ID)
 			}

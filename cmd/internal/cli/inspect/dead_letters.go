@@ -2,8 +2,10 @@ package inspect
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -32,7 +34,8 @@ With --run the command uses the dead letters of gstorm run on this machine. The 
 		Flags: command.ClusterFlags(
 			&cli.StringFlag{Name: "run", Usage: "use the dead letters of gstorm run on this machine, or of the gstorm run --ui at `HOST:PORT`", DefaultText: "those of a cluster"},
 			&cli.BoolFlag{Name: "all", Usage: "replay or drop all dead letters", DisableDefaultText: true},
-			lastFlag(), command.JSONFlag(),
+			&cli.BoolFlag{Name: "left-over", Usage: "with --run: replay or drop the dead letters that are in no state, such as those of one that was deleted", DisableDefaultText: true},
+			&cli.IntFlag{Name: "last", Value: 20, Usage: "show the newest `N`, up to 10000"}, command.JSONFlag(),
 		),
 		Action: g.deadLetters,
 	})
@@ -56,11 +59,15 @@ func (g *group) deadLetters(c *cli.Context) error {
 	}
 	switch what {
 	case "list":
-		if c.NArg() > 2 || choice.All {
+		if c.NArg() > 2 || choice.All || c.Bool("left-over") {
 			return command.Usagef(c, "list takes no IDs and no --all")
 		}
 	case "replay", "drop":
-		if choice.All == (len(choice.IDs) > 0) {
+		if c.Bool("left-over") {
+			if choice.All || choice.IDs != nil || !usesOwnLetters(c) {
+				return command.Usagef(c, "--left-over takes the place of IDs and --all, and needs --run without an address")
+			}
+		} else if choice.All == (len(choice.IDs) > 0) {
 			return command.Usagef(c, "expected the IDs of the dead letters to %s, or --all", what)
 		}
 	default:
@@ -81,12 +88,12 @@ func (g *group) deadLetters(c *cli.Context) error {
 	switch {
 	case err != nil:
 		return command.WithHint(c, err)
-	case done == 0 && !choice.All:
+	case done == 0 && choice.IDs != nil:
 		return fmt.Errorf("there is no dead letter %q", choice.IDs[0])
 	}
 	said := map[string]string{"replay": "to be replayed", "drop": "dropped"}[what]
 	_, err = fmt.Fprintf(g.env.Stdout, "%d dead letters %s\n", done, said)
-	if err == nil && what == "drop" && done > 0 {
+	if err == nil && what == "drop" && done > 0 && !c.Bool("left-over") {
 		_, err = fmt.Fprintln(g.env.Stderr, "other queries or branches may have counted their rows, and a rebuild would read them again: to keep them out for good, add a filter to the job")
 	}
 	return err
@@ -98,8 +105,12 @@ type letterDesk struct {
 	work func(name, what string, choice stats.LetterChoice) (int, error)
 }
 
+func usesOwnLetters(c *cli.Context) bool {
+	return c.IsSet("run") && c.String("run") == command.PageAddress
+}
+
 func (g *group) letterDesk(c *cli.Context) (*letterDesk, error) {
-	if c.IsSet("run") && c.String("run") == command.PageAddress {
+	if usesOwnLetters(c) {
 		return &letterDesk{showOwnLetters, g.workOwnLetters}, nil
 	}
 	ask, err := command.RunOrCluster(c)
@@ -132,23 +143,52 @@ func showOwnLetters(name string, last int) (stats.DeadLetters, error) {
 	return list.Show(last, 0)
 }
 
-// workOwnLetters replays or drops them.
+// workOwnLetters replays or drops them. An empty choice stands for those that no state has.
 func (g *group) workOwnLetters(name, what string, choice stats.LetterChoice) (int, error) {
 	list, err := deadletters.OfRun(name)
 	if err != nil {
 		return 0, err
 	}
+	all, _, err := list.All()
+	if err != nil {
+		return 0, err
+	}
+	var stateless []string
+	for _, l := range all {
+		if l.Storage == deadletters.InList {
+			stateless = append(stateless, l.ID)
+		}
+	}
+	if !choice.All && choice.IDs == nil {
+		choice.IDs = stateless
+	}
 	if what == "drop" {
 		return list.Drop(choice)
 	}
-	stateless := false
+	hasState := slices.ContainsFunc(all, func(l deadletters.Letter) bool { return l.IsCopy() })
+	named, skipped, mayRepeat := map[string]bool{}, 0, false
+	for _, id := range choice.IDs {
+		named[id] = true
+	}
 	asked, err := list.Ask(choice, func(l *deadletters.Letter) string {
-		stateless = stateless || l.Storage == deadletters.InList
+		mayBeReadAgain := l.IsLeftOver() || l.Storage == deadletters.InList && hasState
+		if mayBeReadAgain && !named[l.ID] {
+			skipped++
+			return "it is left over"
+		}
+		mayRepeat = mayRepeat || l.Storage == deadletters.InList
 		return ""
 	})
-	if stateless {
+	if skipped > 0 {
+		_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: left out %s of runs with another state, because the current one may have read the same rows: replay or drop them with --left-over\n",
+			stats.Quantity(skipped, "dead letter"))
+	}
+	if mayRepeat {
 		_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: these dead letters are not a part of the job's state. If its next run reads their rows again, as it reads all files without --state, "+
 			"the rows count twice: then drop the dead letters instead")
+	}
+	if errors.As(err, new(*deadletters.MisfitError)) && choice.All {
+		return 0, nil
 	}
 	return asked, err
 }
@@ -168,14 +208,24 @@ func (g *group) printLetters(c *cli.Context, all *stats.DeadLetters) error {
 		_, _ = fmt.Fprintf(g.env.Stderr, "%d damaged lines of the lists were skipped\n", all.Damaged)
 	}
 	if all.Total == 0 {
-		_, err := fmt.Fprintln(g.env.Stderr, "there are no dead letters")
+		text := "there are no dead letters"
+		if list, err := deadletters.OfRun(c.Args().First()); err == nil && usesOwnLetters(c) {
+			text += " in " + list.Path() + "; runs of another user or in a container have their own list"
+		}
+		_, err := fmt.Fprintln(g.env.Stderr, text)
 		return err
 	}
 	rows := [][]string{{"id", "last", "component", "state", "failures", "where", "why", "message", "values"}}
+	hasSeveralStates := slices.ContainsFunc(all.Letters, func(l stats.DeadLetter) bool { return l.Dir != all.Letters[0].Dir })
 	for i := range all.Letters {
 		l := &all.Letters[i]
 		if l.MaybeHandled {
 			l.State += ", possibly handled"
+		}
+		if l.LeftOver {
+			l.State += ", left over"
+		} else if l.Dir != "" && hasSeveralStates {
+			l.State += " in " + l.Dir
 		}
 		rows = append(rows, []string{
 			l.ID, command.Age(l.Last) + " ago", taskOf(l.Component, l.Task, l.Stream), l.State, strconv.FormatUint(l.Failures, 10), whereOf(&l.Cause), l.Cause.Reason,

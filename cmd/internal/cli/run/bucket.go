@@ -162,10 +162,15 @@ func (r *runner) lettersOf(topology string) (*deadletters.List, error) {
 	if r.options.Discarded != "" {
 		return deadletters.At(r.options.Discarded), nil
 	}
-	if r.remote == nil {
-		return deadletters.OfRun(topology)
+	if r.remote != nil {
+		return deadletters.At(filepath.Join(r.options.State, lettersFile)), nil
 	}
-	return deadletters.At(filepath.Join(r.options.State, lettersFile)), nil
+	list, err := deadletters.OfRun(topology)
+	if err != nil || r.options.State == "" {
+		return list, err
+	}
+	dir, err := filepath.Abs(r.options.State)
+	return list.OfState(dir), err
 }
 
 // shown returns a message about the directory of the state with the place that the user has named.
