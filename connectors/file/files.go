@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/absent"
@@ -29,6 +30,7 @@ type files struct {
 	shape    line.Shape      // with host
 	host     eventtime.Files // nil: nothing depends on event time
 	task     *gstorm.TaskContext
+	missing  error    // about a pattern without files, unless an earlier run has read some
 	all      []string // the files of all tasks, sorted
 	names    []string // of this task, sorted
 	order    *merge.Order
@@ -47,7 +49,10 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
 			return err
 		}
 		if len(names) == 0 {
-			return fmt.Errorf("path %q: there is no such file%s", pattern, inFolder(pattern))
+			f.missing = fmt.Errorf("path %q: there is no such file%s", pattern, inFolder(pattern))
+			if mayBeArchived := task.Commits && strings.ContainsAny(pattern, "*?["); !mayBeArchived {
+				return f.missing
+			}
 		}
 		f.names = append(f.names, names...)
 	}
@@ -158,6 +163,9 @@ func (f *files) Next(context.Context) (line.Line, error) {
 
 // enter sets the current file or skips one. It returns io.EOF if all were read.
 func (f *files) enter() (err error) {
+	if f.missing != nil {
+		return f.missing
+	}
 	name, ok := f.order.Next()
 	if !ok {
 		return io.EOF
@@ -259,6 +267,10 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 
 // Seek goes on where the last run was.
 func (f *files) Seek(positions map[string]json.RawMessage) (err error) {
+	if f.missing != nil && f.task.Index == 0 {
+		f.task.Logger.Warn("there is nothing new to read: " + f.missing.Error())
+	}
+	f.missing = nil
 	adopted, positions, err := f.adoptFollowed(positions)
 	if err != nil {
 		return err

@@ -112,6 +112,7 @@ func (j *Join) unlist(r *Row) {
 func (b *bolt) declareLateness(v catalog.Values, outline *gstorm.Outline) error {
 	switch {
 	case v.Duration("lateness") == 0:
+		outline.Rows.DropsLate = b.rules.Tables == nil
 		return nil
 	case b.rules.Tables != nil:
 		return errors.New("option lateness is only for joins with the option within")

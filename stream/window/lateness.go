@@ -23,6 +23,7 @@ const paneWindows = 4
 // retention is the closed panes of Sliding.
 type retention struct {
 	policy  *late.Policy // nil: no pane is kept
+	guard   *late.Policy // the policy, whether or not it keeps panes; nil: there is none
 	kept    int          // number of the first panes, all of whose windows were emitted
 	windows int          // their size
 	// repeats is set if open windows are emitted when they close, even if the end of an earlier input has emitted them as they are.
@@ -52,7 +53,14 @@ func (s *Sliding) admits(pane int64) bool {
 		first := s.firstEnd(pane)
 		return s.scale.Moment(first) > s.policy.At && !s.policy.Splits(s.scale.Moment(first-s.length))
 	}
-	return s.lastEnd(pane) > s.closed && (s.policy == nil || !s.policy.Splits(s.openStart(pane)))
+	refusesSplits := s.policy != nil || s.guard != nil && s.guard.Guards
+	if s.lastEnd(pane) <= s.closed || refusesSplits && s.guard.Splits(s.openStart(pane)) {
+		return false
+	}
+	if s.firstEnd(pane) <= s.closed {
+		s.guard.WarnOfClosedWindows()
+	}
+	return true
 }
 
 // openStart returns when the first open window of a pane starts.
@@ -248,6 +256,9 @@ func (b *bolt) addToSessions(key string, at int64, values []any, out *gstorm.Col
 // SetLateness implements late.Bolt.
 func (b *bolt) SetLateness(p *late.Policy) {
 	b.policy = p
+	if s, is := b.windows.(*Sliding); is {
+		s.guard = p
+	}
 	if s, is := b.windows.(*Sliding); is && p.Keeps() {
 		b.revised, s.policy, s.repeats = s, p, b.early.on // a restart emits early results, which the final ones must replace
 	}
@@ -320,7 +331,7 @@ func (b *bolt) declareRows(v catalog.Values, outline *gstorm.Outline) {
 	if v.Has("tuples") {
 		return
 	}
-	w := &rowkind.Window{Bounds: []string{startField, endField}, Most: rowkind.WhenLate}
+	w := &rowkind.Window{Bounds: []string{startField, endField}, Most: rowkind.WhenLate, Replaces: !v.Has("gap")}
 	w.Fixed = slices.Concat(b.by, w.Bounds)
 	outline.Rows = rowkind.Outline{Table: b.early.on, Window: w}
 	if outline.Rows.Key = b.by; !b.grouped {
@@ -333,7 +344,7 @@ func (b *bolt) declareRows(v catalog.Values, outline *gstorm.Outline) {
 	case v.Duration("lateness") > 0:
 		w.Most, w.Deletes = rowkind.Always, v.Has("gap")
 	case v.Has("gap"):
-		w.Most, w.Obstacle, outline.Rows.Key = rowkind.Never, "it has sessions", nil
+		w.Most, w.Obstacle, outline.Rows.Key = rowkind.Never, rowkind.HasSessions, nil
 	case b.values == nil || slices.ContainsFunc(b.aggregates, Aggregate.keepsRows):
 		w.Most, w.Obstacle = rowkind.AfterEnd, "it keeps the values of all rows"
 	}

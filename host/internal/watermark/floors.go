@@ -20,6 +20,8 @@ const floorFormat = 1
 
 type storedFloor struct {
 	Format int `json:"format"`
+	// Guards says that the task has kept no window, so only Flushed counts.
+	Guards bool `json:"guards,omitempty"`
 	late.Floor
 }
 
@@ -39,6 +41,7 @@ func (k *Keeper) AddPolicy(t *report.Reporter, checkpoints bool) *late.Policy {
 	p := &late.Policy{Floor: late.NewFloor(), Revises: revision == rowkind.Always || checkpoints && revision != rowkind.Never}
 	p.Warn = func(message string) { t.WarnOnce(t.Component.ID+message, 0, message) }
 	p.Limit, _, _ = config.Int(gstorm.TimeLatenessWindows) // Validate has checked both
+	p.Guards = checkpoints && t.Component.IsGuarded()
 	p.Declared, p.Filtered = revision == rowkind.Always, revision == rowkind.Filtered
 	if p.Revises && (p.Declared || revision == rowkind.WhenLate) {
 		p.Allowed, _, _ = config.Seconds(gstorm.TimeLateness)
@@ -62,22 +65,31 @@ func (k *Keeper) restoreFloor(change *state.Change) (bool, error) {
 		if f == nil || b.task.Component.ID != change.Component {
 			continue
 		}
-		merged := f.Floor
-		if index == b.task.Index {
-			merged, f.stored = stored.Floor, stored.Floor
-		}
-		if merged.Emitted = stored.Emitted; f.Restored {
-			merged.Emitted = min(stored.Emitted, f.Emitted)
-		}
-		merged.At, merged.Flushed = max(f.At, stored.At), max(f.Flushed, stored.Flushed)
-		merged.Missed = max(f.Missed, stored.Missed)
-		f.Floor, f.Restored = merged, true
+		f.merge(&stored, index == b.task.Index)
 		isOwner := index%len(b.task.Component.TaskIDs) == b.task.Index
-		if isOwner && (index != b.task.Index || !f.Revises) {
+		if isOwner && (index != b.task.Index || !f.Revises && !f.Guards) {
 			f.stale = append(f.stale, fmt.Sprintf(plan.FloorKey, index))
 		}
 	}
 	return true, nil
+}
+
+// merge takes the stored floor of a task of the component. isOwn says that this task has stored it.
+func (f *taskFloor) merge(stored *storedFloor, isOwn bool) {
+	if stored.Guards {
+		f.Flushed = max(f.Flushed, stored.Flushed)
+		return
+	}
+	merged := f.Floor
+	if isOwn {
+		merged, f.stored = stored.Floor, stored.Floor
+	}
+	if merged.Emitted = stored.Emitted; f.Restored {
+		merged.Emitted = min(stored.Emitted, f.Emitted)
+	}
+	merged.At, merged.Flushed = max(f.At, stored.At), max(f.Flushed, stored.Flushed)
+	merged.Missed = max(f.Missed, stored.Missed)
+	f.Floor, f.Restored = merged, true
 }
 
 // noteForFloor takes any other value of state.Time.
@@ -100,7 +112,13 @@ func (k *Keeper) noteForFloor(b *boltClock, change *state.Change, at int64) {
 
 // migrate gives state without a floor its watermark as one. f may be nil.
 func (f *taskFloor) migrate(ended bool) {
-	if f == nil || f.Restored {
+	if f == nil {
+		return
+	}
+	if f.Guards && ended {
+		f.Flushed = max(f.Flushed, f.latestRow)
+	}
+	if f.Restored {
 		return
 	}
 	if f.watermark == late.Never && !ended { // the bolt is new, or was reset
@@ -109,7 +127,7 @@ func (f *taskFloor) migrate(ended bool) {
 	if f.At = f.watermark; !ended {
 		return
 	}
-	if f.Flushed = f.latestRow; f.latestRow == late.Never && f.Revises { // a spout without offsets stores no times
+	if f.Flushed = max(f.Flushed, f.latestRow); f.latestRow == late.Never && f.Revises { // a spout without offsets stores no times
 		f.Flushed = f.endedAt
 	}
 }
@@ -124,9 +142,10 @@ func (b *boltClock) floorChanges(now int64, add func(state.Change)) {
 	for _, change.Key = range f.stale {
 		add(change)
 	}
-	if f.stale = nil; f.Revises && f.Floor != f.stored {
+	guardHasMoved := f.Guards && f.Flushed != late.Never && f.Flushed != f.stored.Flushed
+	if f.stale = nil; guardHasMoved || f.Revises && f.Floor != f.stored {
 		f.stored, change.Key = f.Floor, fmt.Sprintf(plan.FloorKey, b.task.Index)
-		change.Value, _ = json.Marshal(storedFloor{floorFormat, f.Floor}) // they are numbers
+		change.Value, _ = json.Marshal(storedFloor{floorFormat, f.Guards, f.Floor}) // they are numbers
 		add(change)
 	}
 }

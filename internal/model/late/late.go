@@ -39,6 +39,8 @@ type Tuples struct {
 	Advice string
 	// Option is what would let the bolt take late tuples; "": nothing.
 	Option string
+	// Floor is the policy of the task; nil: it has none.
+	Floor *Policy
 
 	policy   *Policy // nil: the watermark decides what is late
 	n        int
@@ -57,6 +59,12 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 	l.n++
 	if l.metrics != nil {
 		l.metrics.Set("late", l.n)
+	}
+	if isSplit := by <= 0 && l.Floor != nil && l.Floor.Guards; isSplit && !l.observed {
+		refusal := Refusal(l.Option)
+		refusal.values = &values
+		out.Lost(refusal)
+		return nil
 	}
 	if l.policy != nil && l.policy.At != Never {
 		by = time.UnixMilli(l.policy.At).Sub(out.EventTime())
@@ -77,6 +85,14 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 type Error struct {
 	came, after, advice, option string
 	values                      *func() ([]any, error) // a pointer, so that errors can be compared
+}
+
+// Refusal returns the error about a row that Policy.Guards refuses. option is Tuples.Option.
+func Refusal(option string) *Error {
+	return &Error{
+		came: "a row came", after: "the end of an earlier run's input had closed its window, whose result a partial one would overwrite",
+		advice: "run the job with --catch-up, the first time also with --rebuild and --write", option: option,
+	}
 }
 
 // ValuesOf returns the values that Stream would have had for the tuple of an error. It may only be called within Collector.Lost.

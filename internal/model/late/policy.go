@@ -53,6 +53,8 @@ type Policy struct {
 	Floor
 	// Revises says that the consumers take a second result for a window in place of the first. Otherwise no closed window is kept.
 	Revises bool
+	// Guards says that no closed window is kept, although a second result would overwrite the first. Rows for which Splits holds are late.
+	Guards bool
 	// Allowed is the allowed lateness; 0: only windows that the end of the input closes are kept.
 	Allowed time.Duration
 	// Declared says that the bolt's own option has set Allowed.
@@ -73,6 +75,7 @@ type Policy struct {
 	corrections                  uint64
 	warnedOfLimit, warnedOfSplit bool
 	warnedOfSession              bool
+	warnedOfClosed               bool
 }
 
 // Bolt is a bolt with windows that follow a Policy.
@@ -167,6 +170,17 @@ func (p *Policy) WarnOfSplitSession() {
 	}
 }
 
+// WarnOfClosedWindows is called for a row of which only some sliding windows are open. It warns if a table then lacks the row. p may be nil.
+func (p *Policy) WarnOfClosedWindows() {
+	if p == nil || p.warnedOfClosed || p.Corrects() {
+		return
+	}
+	if p.warnedOfClosed = true; p.Revises || p.Guards {
+		p.Warn("a late row is only in those of its sliding windows that were still open, so the table lacks it in the others: " +
+			"the option lateness, or SET 'table.exec.emit.allow-lateness' in SQL, corrects them")
+	}
+}
+
 // Reopened is called when a row changes a window that was emitted.
 func (p *Policy) Reopened() {
 	if p.Filtered {
@@ -193,7 +207,7 @@ const Option = "the option lateness"
 
 // Explain has the errors about late tuples name the remedy that fits the policy, which may be nil. option is how the bolt declares its lateness.
 func (p *Policy) Explain(l *Tuples, option string) {
-	if !p.Corrects() {
+	if l.Floor = p; !p.Corrects() {
 		l.Option = option
 		return
 	}

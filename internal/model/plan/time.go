@@ -13,10 +13,18 @@ func (c *Component) ToldTime() bool {
 	return c.Kind == gstorm.BoltKind && told && err == nil || c.HasTimers()
 }
 
-// Revision returns gstorm.TimeRevises.
+// Revision returns gstorm.TimeRevises, with rowkind.Never for rowkind.Guarded.
 func (c *Component) Revision() rowkind.Revision {
+	if c.IsGuarded() {
+		return rowkind.Never
+	}
 	text, _ := c.Component.Config[gstorm.TimeRevises].(string)
 	return rowkind.Revision(text)
+}
+
+// IsGuarded reports whether gstorm.TimeRevises is rowkind.Guarded.
+func (c *Component) IsGuarded() bool {
+	return c.Component.Config[gstorm.TimeRevises] == string(rowkind.Guarded)
 }
 
 // HasCallback reports whether a bolt with timers can handle those of a name.

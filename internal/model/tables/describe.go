@@ -21,6 +21,9 @@ func Describe(t *gstorm.Topology, builtins gstorm.Builtins) (lines []string) {
 		if g.outlines[c.ID].Window != nil && g.hasEventTime(c, map[string]bool{}) {
 			lines = append(lines, fmt.Sprintf("late rows of %s %s", c.ID, g.revisionOf(c).describe()))
 		}
+		if g.outlines[c.ID].DropsLate && g.outlines[c.ID].Window == nil {
+			lines = append(lines, fmt.Sprintf("late rows of %s are not joined, because its interval join has no allowed lateness", c.ID))
+		}
 		if c.Config[gstorm.StreamKind] != nil {
 			lines = append(lines, g.describeTable(c)...)
 		}

@@ -155,6 +155,8 @@ func (r *revision) apply() {
 		set(r.bolt, gstorm.TimeRevises, string(rowkind.Filtered))
 	} else if r.level != rowkind.Never {
 		set(r.bolt, gstorm.TimeRevises, string(r.level))
+	} else if r.rows.Window.Replaces && r.overwrites(r.bolt, map[string]bool{}) {
+		set(r.bolt, gstorm.TimeRevises, string(rowkind.Guarded))
 	}
 	if !r.corrects() {
 		return
@@ -167,6 +169,20 @@ func (r *revision) apply() {
 			set(step, gstorm.OrderKey, r.inAllInputs(step, key))
 		}
 	}
+}
+
+// overwrites reports whether the results of a component reach a sink with a key, and no aggregate on the way adds them up.
+func (g *graph) overwrites(from *gstorm.Component, seen map[string]bool) bool {
+	if seen[from.ID] {
+		return false
+	}
+	seen[from.ID] = true
+	return slices.ContainsFunc(g.resultsOf(from), func(s subscription) bool {
+		rows, isBuiltin := g.outlines[s.to.ID]
+		passesOn := isStep(s.to) || isBuiltin && !rows.Table && s.to.Implementation.Name != "count"
+		_, isKeyed := SinkKey(s.to)
+		return isKeyed || passesOn && g.overwrites(s.to, seen)
+	})
 }
 
 // inAllInputs returns those of some fields that each input of a bolt has.

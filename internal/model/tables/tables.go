@@ -126,7 +126,7 @@ func (g *graph) markTable(c *gstorm.Component, key []string) {
 		key = nil
 	}
 	for _, s := range g.resultsOf(c) {
-		dropsEarly := isFinals(s.to) && c.Config[gstorm.TimeRevises] == nil
+		dropsEarly := isFinals(s.to) && (&plan.Component{Component: *c}).Revision() == rowkind.Never
 		if isStep(s.to) && len(s.to.Inputs) == 1 && !dropsEarly {
 			g.markTable(s.to, key)
 		}

@@ -15,6 +15,9 @@ import (
 // latenessOption is the setting of SET for planner.Catalog.Lateness, as Flink calls it.
 const latenessOption = "table.exec.emit.allow-lateness"
 
+// lateOption is how messages name that setting.
+const lateOption = "SET '" + latenessOption + "'"
+
 // lateness implements operator.Lateness.
 type lateness struct{ *late.Policy }
 
@@ -22,6 +25,8 @@ func (l lateness) Floor() int64            { return l.At * value.Millisecond }
 func (l lateness) Limit() int              { return l.Policy.Limit }
 func (l lateness) Evict(end int64)         { l.Policy.Evict(-millis(-end)) }
 func (l lateness) Splits(start int64) bool { return l.Policy.Splits(millis(start)) }
+func (l lateness) Guards() bool            { return l.Policy.Guards }
+func (l lateness) Refusal() string         { return late.Refusal(lateOption).Cause() }
 func (l lateness) WarnOfSplitWindow()      { l.WarnOfSplit(late.SplitWindow) }
 func (l lateness) WarnOfSplitJoin()        { l.WarnOfSplit(late.SplitJoin) }
 
@@ -30,12 +35,11 @@ func millis(micros int64) int64 { return value.Floor(micros, value.Millisecond) 
 
 // SetLateness implements late.Bolt.
 func (k *keeper) SetLateness(p *late.Policy) {
-	k.policy = p
-	const option = "SET '" + latenessOption + "'"
+	k.policy, k.late.Floor = p, p
 	if p.Corrects() && !k.stage.OrdersByTime() { // such an operator finds a row late first
-		p.Explain(&k.late, option)
+		p.Explain(&k.late, lateOption)
 	} else if k.stage.OffersLateness() {
-		k.late.Option = option
+		k.late.Option = lateOption
 	}
 }
 
@@ -45,7 +49,7 @@ func (k *keeper) useLateness() {
 	if p == nil {
 		return
 	}
-	if mayWarn := p.Flushed != late.Never || k.stage.OrdersByTime(); mayWarn || p.Keeps() || p.Restored {
+	if mayWarn := p.Flushed != late.Never || p.Guards || k.stage.OrdersByTime(); mayWarn || p.Keeps() || p.Restored {
 		k.flow.SetLateness(lateness{p})
 	}
 }
@@ -83,7 +87,7 @@ func (k *keeper) Operators() []stats.Operator {
 
 // declareRows adds to the outline of a stage whether its rows are a table, and when its windows can be revised.
 func declareRows(outline *gstorm.Outline, p *planner.Plan, stage *planner.Stage) {
-	outline.Rows = rowkind.Outline{Filters: stage.Filters(), Window: stage.Window(), Nets: stage.Nets && stage.Call == nil}
+	outline.Rows = rowkind.Outline{Filters: stage.Filters(), Window: stage.Window(), DropsLate: stage.JoinsByTime(), Nets: stage.Nets && stage.Call == nil}
 	if stage.Call == nil {
 		if outline.Rows.Table = p.Updating; p.Key != nil {
 			outline.Rows.Key = append([]string{}, keyNames(p)...)

@@ -9,6 +9,8 @@ import "github.com/gstorm/gstorm/internal/sql/value"
 type Lateness interface {
 	Keeps() bool
 	Corrects() bool
+	Guards() bool
+	Refusal() string
 	Floor() int64
 	Limit() int
 	Evict(end int64)
@@ -16,6 +18,7 @@ type Lateness interface {
 	WarnOfSplitWindow()
 	WarnOfSplitJoin()
 	WarnOfSplitSession()
+	WarnOfClosedWindows()
 	Corrected()
 }
 
@@ -70,6 +73,15 @@ func (w *Windows) admits(c *Context, in pane) bool {
 		return true
 	}
 	g, splits := w.revised, c.lateness.Splits(w.start(in, in.first))
+	if splits && c.lateness.Guards() {
+		if c.node.statefulBefore > 0 { // the row may be a result, which no tuple stands for
+			value.Fail("%s", c.lateness.Refusal())
+		}
+		return !c.judge(w, true)
+	}
+	if !splits && in.first <= c.Mark && in.last > c.Mark {
+		c.lateness.WarnOfClosedWindows()
+	}
 	if g == nil || !c.keeps {
 		if splits && in.last > c.Mark {
 			c.lateness.WarnOfSplitWindow()

@@ -12,6 +12,8 @@ type Outline struct {
 	Filters bool
 	// Nets says that the bolt can emit net changes.
 	Nets bool
+	// DropsLate says of a bolt without Window that an interval join leaves out late rows.
+	DropsLate bool
 	// Window is nil unless the rows derive from windows of event time in this bolt, or from a join with allowed lateness.
 	Window *Window
 }
@@ -34,6 +36,8 @@ type Window struct {
 	Appends bool
 	// Deletes says that the results are changes, whose last field is Operation.
 	Deletes bool
+	// Replaces says that a second, partial result of a window would take the place of the first, instead of adding to an aggregate or being another session.
+	Replaces bool
 }
 
 // Revision says when a bolt emits the result of a window again. It is the value of gstorm.TimeRevises.
@@ -47,6 +51,12 @@ const (
 	WhenLate Revision = "when-late" // for a row within the allowed lateness, if the run has checkpoints
 	Always   Revision = "always"    // also without checkpoints, because the user has declared the lateness
 )
+
+// Guarded is Never for a bolt whose partial result would overwrite a row of a table. So rows for a window that the end of an earlier input has closed are late.
+const Guarded Revision = "guarded"
+
+// HasSessions is the Window.Obstacle of sessions.
+const HasSessions = "its sessions have no allowed lateness; a row that is less late can split its session"
 
 // MessageKey is the field in which a query passes the columns of its Outline.Key to a broker.
 const MessageKey = "message key"

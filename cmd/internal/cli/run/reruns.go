@@ -19,7 +19,7 @@ func (r *runner) warnOfOldLetters(topology string) error {
 	}
 	if count := letters.Count(); count > 0 {
 		r.log.Warn(fmt.Sprintf("%s already has %s of runs with another state. If this run reads the same input, replaying them would write rows twice: "+
-			"gstorm dead-letters %[1]s drop --all --run removes them", topology, stats.Quantity(count, "dead letter")))
+			"gstorm dead-letters %[1]s drop --left-over --run removes them", topology, stats.Quantity(count, "dead letter")))
 	}
 	return letters.Close()
 }
@@ -35,10 +35,24 @@ func (e *Execution) tellOfOpenWindows(end *stats.Snapshot) {
 			if j := o.Join; j != nil && j.Bounded && j.Stored != [2]uint64{} {
 				e.options.say(id + " keeps " + stats.Quantity(int(j.Stored[0]+j.Stored[1]), "row") + " of a join; its last results wait until each source has later rows")
 			} else if o.Windows != nil {
-				e.options.say(id + " keeps " + describeOpen(o.Windows))
+				e.options.say(id + " keeps " + describeOpen(o.Windows) + e.describeSources(id))
 			}
 		}
 	}
+}
+
+// describeSources returns the end of the line about a bolt's windows: nothing, unless several spouts decide its watermark.
+func (e *Execution) describeSources(id string) string {
+	var timed []string
+	for _, task := range e.plan.SpoutsBefore(id) {
+		if c := e.plan.Component(e.plan.Tasks[task-1].Component); c.HasEventTime() && !slices.Contains(timed, c.ID) {
+			timed = append(timed, c.ID)
+		}
+	}
+	if len(timed) < 2 {
+		return ""
+	}
+	return " in each of " + strings.Join(timed, ", ") + ". If one of them rarely has rows, run without --catch-up"
 }
 
 func describeOpen(w *stats.OpenWindows) string {
