@@ -8,7 +8,16 @@ import (
 	"github.com/gstorm/gstorm/internal/model/parquetfile"
 )
 
-func init() { parquetfile.ReadHead = look }
+func init() { parquetfile.ReadHead, parquetfile.NewFormat = look, newFormat }
+
+// newFormat implements parquetfile.NewFormat.
+func newFormat(options map[string]any) (parquetfile.Format, error) {
+	layout, err := columnar.NewLayout(options, nil)
+	if err != nil {
+		return nil, err
+	}
+	return layout.NewTable(), nil
+}
 
 // look implements parquetfile.ReadHead.
 func look(path string, rows int) (_ *parquetfile.Head, err error) {

@@ -2,7 +2,10 @@ package columnar
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
+	"iter"
 	"slices"
 
 	"github.com/parquet-go/parquet-go"
@@ -19,6 +22,8 @@ const (
 	writeAtOnce = 1024
 	// dictionaryBytes is the size from which on a column of strings no longer uses its dictionary, as in parquet-java.
 	dictionaryBytes = 1 << 20
+	// groupBytes is the memory of the rows from which on Write ends a row group.
+	groupBytes = 32 << 20
 )
 
 // Table has the rows of the next files in memory, by partition. One goroutine at a time uses it.
@@ -118,13 +123,52 @@ func (t *Table) keep() {
 	}
 }
 
+// Check returns the error that Add would.
+func (t *Table) Check(tuple *gstorm.Tuple) error { return t.shred(tuple) }
+
+// Write writes one file with some rows, and holds only one row group of them. The table must be empty, and have no partitions.
+func (t *Table) Write(to io.Writer, rows iter.Seq[*gstorm.Tuple]) error {
+	defer t.Reset()
+	t.begin(to)
+	endGroup := func() error {
+		defer t.Reset()
+		if t.size == 0 {
+			return nil
+		}
+		return errors.Join(t.writeColumns(t.parts[""]), t.writer.Flush())
+	}
+	for row := range rows {
+		err := t.Add(row)
+		if err == nil && t.size >= groupBytes {
+			err = endGroup()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return errors.Join(endGroup(), t.writer.Close())
+}
+
 // encode returns the file of a partition.
 func (t *Table) encode(leaves [][]parquet.Value) ([]byte, error) {
 	var file bytes.Buffer
-	if t.writer == nil { // version 1 of data pages is what all programs read
-		t.writer = parquet.NewGenericWriter[any](&file, t.layout.schema, parquet.Compression(t.layout.codec), parquet.DataPageVersion(1), parquet.DictionaryMaxBytes(dictionaryBytes))
+	t.begin(&file)
+	if err := t.writeColumns(leaves); err != nil {
+		return nil, err
 	}
-	t.writer.Reset(&file)
+	err := t.writer.Close()
+	return file.Bytes(), err
+}
+
+// begin has the writer begin a file.
+func (t *Table) begin(to io.Writer) {
+	if t.writer == nil { // version 1 of data pages is what all programs read
+		t.writer = parquet.NewGenericWriter[any](to, t.layout.schema, parquet.Compression(t.layout.codec), parquet.DataPageVersion(1), parquet.DictionaryMaxBytes(dictionaryBytes))
+	}
+	t.writer.Reset(to)
+}
+
+func (t *Table) writeColumns(leaves [][]parquet.Value) error {
 	for i, column := range t.writer.ColumnWriters() {
 		for values := leaves[i]; len(values) > 0; {
 			n := 0
@@ -134,11 +178,10 @@ func (t *Table) encode(leaves [][]parquet.Value) ([]byte, error) {
 				}
 			}
 			if _, err := column.WriteRowValues(values[:n]); err != nil {
-				return nil, err
+				return err
 			}
 			values = values[n:]
 		}
 	}
-	err := t.writer.Close()
-	return file.Bytes(), err
+	return nil
 }

@@ -68,7 +68,8 @@ func builtinName(c *gstorm.Component) string {
 }
 
 func (r *rigged) isSink(c *gstorm.Component) bool {
-	return trait.OfBolt(builtinName(c)).Has(trait.Sink) || r.outboxOf(c) != nil
+	isTableInFile := builtinName(c) == "materialize" && c.Implementation.Options["path"] != nil
+	return trait.OfBolt(builtinName(c)).Has(trait.Sink) || isTableInFile || r.outboxOf(c) != nil
 }
 
 // outboxOf returns the bolt before a transactional sink of the user; nil: c is none.

@@ -230,10 +230,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 				"write PROCTIME() if that is meant; rows expire before an aggregate without a window, or after the window")
 		}
 	}
-	result := Result{Plan: p, Analyzed: s.Analyze, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: true}
-	for _, stage := range p.Stages {
-		result.Bounded = result.Bounded && !slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table != nil && !in.Table.Bounded })
-	}
+	result := Result{Plan: p, Analyzed: s.Analyze, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: hasBoundedInput(p)}
 	switch {
 	case s.Insert != nil:
 		result.Component = c.insert(s, p)
@@ -245,6 +242,13 @@ func (c *compiler) statement(s *syntax.Statement) {
 		c.add(gstorm.BoltKind, result.Component+PrintSuffix, "file", map[string]any{"path": "-", "format": "json"}, s.At).Inputs = from(result.Component)
 	}
 	c.Results = append(c.Results, result)
+}
+
+// hasBoundedInput reports whether all sources of a plan end.
+func hasBoundedInput(p *planner.Plan) bool {
+	return !slices.ContainsFunc(p.Stages, func(stage *planner.Stage) bool {
+		return slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table != nil && !in.Table.Bounded })
+	})
 }
 
 // from returns a subscription that keeps the order of tuples.
@@ -363,12 +367,19 @@ func (c *compiler) materialize(s *syntax.Statement, p *planner.Plan) string {
 			"the keys of its joined tables, the PARTITION BY of its window functions, or a ROW_NUMBER(). After ROLLUP or FULL JOIN, GROUP BY the key once more", name.Text)
 	}
 	id := c.run(s, p, name.Text+".sql")
-	in, options := from(id), map[string]any{"changes": p.Updating}
+	c.addView(name, p, id)
+	return id
+}
+
+// addView adds the bolt that keeps the rows of a query, given the ID of the one that emits them.
+func (c *compiler) addView(name syntax.Name, p *planner.Plan, query string) *gstorm.Component {
+	in, options := from(query), map[string]any{"changes": p.Updating}
 	if key := keyNames(p); len(key) > 0 {
 		in[0].Grouping, in[0].Fields, options["key"] = gstorm.FieldsGrouping, key, key
 	}
-	c.add(gstorm.BoltKind, name.Text, viewBuiltin, options, name.At).Inputs = in
-	return id
+	bolt := c.add(gstorm.BoltKind, name.Text, viewBuiltin, options, name.At)
+	bolt.Inputs = in
+	return bolt
 }
 
 func keyNames(p *planner.Plan) (names []string) {

@@ -183,6 +183,7 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 		}
 	} else {
 		o = optionsOf(t.Table)
+		delete(o, replaceOption) // for writing
 		c.messageFormat(t.Table, o, true)
 		builtin = c.spoutOf(t, o, fields)
 	}
@@ -299,7 +300,12 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 		syntax.Fail(name.At, "there is no table %s to insert into%s", name.Text, syntax.Meant(name.Text, slices.Sorted(maps.Keys(c.catalog.Tables))))
 	}
 	id, sink := c.run(s, p, t.Name.Text+".sql"), t.Name.Text+".sink"
+	if replacesFile(t.Table, p) {
+		c.addFileView(t.Table, p, id, name.At)
+		return id
+	}
 	o := optionsOf(t.Table)
+	delete(o, replaceOption)
 	c.messageFormat(t.Table, o, false)
 	builtin := c.sinkOf(t.Table, o, p, name.At)
 	last := id

@@ -34,25 +34,31 @@ func (c *compiler) readColumns(t *planner.Table, p *planner.Plan) {
 	}
 }
 
-// writeParquet gives a sink the columns and partitions of its table.
-func (o options) writeParquet(t *syntax.Table, p *planner.Plan) {
+// parquetColumns returns the option columns for the result of a plan in a table.
+func parquetColumns(t *syntax.Table, p *planner.Plan) string {
 	var columns []string
 	for _, c := range p.Columns {
 		declared := slices.IndexFunc(t.Columns, func(d syntax.Column) bool { return d.Name.Text == c.Name })
 		if declared >= 0 {
 			c.Type = t.Columns[declared].Type
 		}
-		text := syntax.Quote(c.Name) + " " + typeText(c.Type)
+		text := syntax.Quote(c.Name) + " " + TypeText(c.Type)
 		if declared >= 0 && t.Columns[declared].NotNull {
 			text += " NOT NULL"
 		}
 		columns = append(columns, text)
 	}
+	return strings.Join(columns, ", ")
+}
+
+// writeParquet gives a sink the columns and partitions of its table.
+func (o options) writeParquet(t *syntax.Table, p *planner.Plan) {
+	columns := parquetColumns(t, p)
 	if p.Updating {
-		columns = append(columns, Operation+" STRING NOT NULL")
+		columns += ", " + Operation + " STRING NOT NULL"
 	}
 	if o["columns"] == nil {
-		o["columns"] = strings.Join(columns, ", ")
+		o["columns"] = columns
 	}
 	if t.Partitioned == nil {
 		return
@@ -67,19 +73,19 @@ func (o options) writeParquet(t *syntax.Table, p *planner.Plan) {
 	o["partition_by"] = names
 }
 
-// typeText returns a type as CREATE TABLE reads it.
-func typeText(t value.Type) string {
+// TypeText returns a type as CREATE TABLE reads it.
+func TypeText(t value.Type) string {
 	switch t.Kind {
 	case value.Null:
 		return value.Text.String()
 	case value.Array:
-		return "ARRAY<" + typeText(t.Inner()) + ">"
+		return "ARRAY<" + TypeText(t.Inner()) + ">"
 	case value.Map:
-		return "MAP<STRING, " + typeText(t.Inner()) + ">"
+		return "MAP<STRING, " + TypeText(t.Inner()) + ">"
 	case value.Struct:
 		var fields []string
 		for _, f := range t.Fields {
-			fields = append(fields, syntax.Quote(f.Name)+" "+typeText(f.Type))
+			fields = append(fields, syntax.Quote(f.Name)+" "+TypeText(f.Type))
 		}
 		return "ROW<" + strings.Join(fields, ", ") + ">"
 	}

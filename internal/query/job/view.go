@@ -3,12 +3,14 @@ package job
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/keys"
+	"github.com/gstorm/gstorm/internal/query/tablefile"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -20,25 +22,33 @@ const (
 func viewDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: viewBuiltin, Kind: gstorm.BoltKind, Doc: "keeps the latest tuple of each key, for a view",
-		Details: "`CREATE MATERIALIZED VIEW` makes one; [views](docs/guides/views.md) serve its state. Subscribe with the fields grouping on the fields of `key`.",
-		Options: []catalog.Option{
+		Details: "`CREATE MATERIALIZED VIEW` makes one, and so does [a table in a file](docs/guides/sql.md#a-table-in-a-file); [views](docs/guides/views.md) serve its state. Subscribe with the fields grouping on the fields of `key`.",
+		Options: append([]catalog.Option{
 			{Name: "key", Type: catalog.Texts, Doc: "the fields that identify a row; without it, there is one row"},
 			{Name: "changes", Type: catalog.Truth, Doc: "the last field is the operation, and `delete` removes the key"},
-		},
+			{Name: "max_age", Type: catalog.Seconds, Doc: "with `path`: also write the file while the job runs, at most so often"},
+		}, tablefile.Options()...),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of its input, without the operation", Doc: "nothing; a view has these fields"}},
 		Promise: "Tuples are acked when the bolt has them. Views show them from the next [checkpoint](docs/concepts/checkpoints.md) on.",
 		Example: "{key: word}",
 		Make: func(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
-			key, changes := v.Texts("key"), v.Bool("changes")
+			plain := view{key: v.Texts("key"), changes: v.Bool("changes")}
 			var fields gstorm.Fields
 			if len(inputs) > 0 {
-				if fields = inputs[0]; changes && len(fields) > 0 {
-					fields = fields[:len(fields)-1]
-				}
+				fields = plain.fieldsOf(inputs[0])
 			}
-			made := catalog.Made{Outline: catalog.Passing(fields), NewBolt: func() gstorm.Bolt { return &view{key: key, changes: changes} }}
-			made.Keeps = append(gstorm.Fields{}, key...)
-			return made, catalog.CheckFields("key", key, inputs)
+			made := catalog.Made{Outline: catalog.Passing(fields), NewBolt: func() gstorm.Bolt { return new(plain) }}
+			made.Keeps = append(gstorm.Fields{}, plain.key...)
+			err := catalog.CheckFields("key", plain.key, inputs)
+			if !v.Has("path") {
+				return made, err
+			}
+			made.NewBolt = func() gstorm.Bolt { return &fileView{view: plain, options: v, maxAge: v.Duration("max_age")} }
+			if v.Has("max_age") {
+				made.Config = gstorm.Config{gstorm.TopologyTickFreq: 1}
+			}
+			_, invalid := tablefile.New(v, fields)
+			return made, errors.Join(err, invalid)
 		},
 	}
 }
@@ -62,31 +72,43 @@ func (v *view) Open(_ context.Context, task *gstorm.TaskContext) error {
 	return nil
 }
 
+// fieldsOf returns the fields of a row, given those of the input.
+func (v *view) fieldsOf(input gstorm.Fields) gstorm.Fields {
+	if v.changes && len(input) > 0 {
+		return input[:len(input)-1]
+	}
+	return input
+}
+
 // Execute implements gstorm.Bolt.
 func (v *view) Execute(_ context.Context, t *gstorm.Tuple, _ *gstorm.Collector) error {
+	key, row, err := v.changeOf(t)
+	if err == nil {
+		v.changed[key] = row
+	}
+	return err
+}
+
+// changeOf returns the key and the row of a tuple as they are stored. row is nil for a delete.
+func (v *view) changeOf(t *gstorm.Tuple) (key string, row json.RawMessage, err error) {
 	values, err := t.Decode()
 	if err != nil {
-		return err
+		return "", nil, err
 	}
 	values = packed.PortableValues(values)
 	reader := keys.Reader{Fields: v.key}
 	keyText, err := reader.Read(t)
 	if err != nil {
-		return err
+		return "", nil, err
 	}
-	key := string(keyText)
 	if v.changes {
 		if values[len(values)-1] == "delete" {
-			v.changed[key] = nil
-			return nil
+			return string(keyText), nil, nil
 		}
 		values = values[:len(values)-1]
 	}
-	row, err := json.Marshal(values)
-	if err == nil {
-		v.changed[key] = row
-	}
-	return err
+	row, err = json.Marshal(values)
+	return string(keyText), row, err
 }
 
 // SaveState implements gstorm.Keeper.

@@ -36,7 +36,8 @@ import (
 type shell struct {
 	env     *command.Env
 	loader  *source.Loader
-	changes bool // --changes
+	changes bool   // --changes
+	file    string // --output
 }
 
 // Commands returns the command.
@@ -46,14 +47,18 @@ func Commands(loader *source.Loader) []*cli.Command {
 		Description: `Without an argument it reads statements from a prompt with history, or from stdin. docs/guides/sql.md explains them.
 
    gstorm sql "SELECT user, count(*) AS n FROM 'logins.json' GROUP BY user ORDER BY n DESC"
+   gstorm sql "SELECT * FROM 'logins.json'" --output logins.parquet
    gstorm sql "EXPLAIN ANALYZE SELECT DISTINCT user FROM 'logins.json'"
    gstorm sql
 
 A terminal shows a live table. Other outputs get lines of JSON: the final rows if all sources end, otherwise each change, with its operation.
 State and dead letters end with the run. gstorm run FILE.sql --state DIR keeps them.` + stability.Help(stability.SQL, stability.FirstDialect),
-		Flags: []cli.Flag{&cli.BoolFlag{Name: "changes", Usage: "print each change as a line of JSON, also on a terminal and for sources that end"}},
+		Flags: []cli.Flag{
+			&cli.BoolFlag{Name: "changes", Usage: "print each change as a line of JSON, also on a terminal and for sources that end"},
+			&cli.StringFlag{Name: "output", Usage: "replace `FILE` by the final rows, as CSV, JSON or Parquet by its ending"},
+		},
 		Action: func(c *cli.Context) error {
-			return (&shell{loader.Env, loader, c.Bool("changes")}).action(c)
+			return (&shell{loader.Env, loader, c.Bool("changes"), c.String("output")}).action(c)
 		},
 	})}
 }
@@ -63,7 +68,12 @@ func (s *shell) action(c *cli.Context) error {
 	switch in, isFile := s.env.Stdin.(*os.File); {
 	case c.NArg() > 1:
 		return command.Usagef(c, "the statements are one argument: put them in quotes")
+	case c.IsSet("output") && (formatOf(s.file) == "" || s.changes):
+		return command.Usagef(c, "--output takes a file that ends with .csv, .tsv, .json, .jsonl or .parquet, and excludes --changes")
 	case c.NArg() == 0 && isFile && term.IsTerminal(int(in.Fd())):
+		if s.file != "" {
+			return command.Usagef(c, "--output needs the query as an argument")
+		}
 		return s.prompt(c.Context, in)
 	case c.NArg() == 0:
 		content, err := io.ReadAll(s.env.Stdin)
@@ -91,6 +101,11 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 	if err != nil {
 		return err
 	}
+	if s.file != "" {
+		if err := checkOutput(compiled.Results); err != nil {
+			return command.Invalid(err)
+		}
+	}
 	tty := terminal.Detect(s.env.Stdout, s.env.Stderr, s.env.Getenv)
 	quiet := tty // the run's own table would hide the result
 	quiet.Table = false
@@ -113,10 +128,11 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 				s.env.Note("The sources of the query do not end. Ctrl-C stops it and shows the figures.")
 			}
 		case result.Printed:
-			t, err := newTable(result, tty.OutTerminal && !s.changes, s.changes, screen)
+			t, err := newTable(result, tty.OutTerminal && !s.changes && s.file == "", s.changes, screen)
 			if err != nil {
 				return command.Invalid(err)
 			}
+			t.keeps = t.keeps || s.file != ""
 			tables = append(tables, t)
 			topology.Component(result.Component + job.PrintSuffix).Implementation = gstorm.Implementation{
 				Type: gstorm.NativeImplementation, NewBolt: func() gstorm.Bolt { return t },
@@ -136,7 +152,7 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 		return fmt.Errorf("make a folder for dead letters: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
-	output := &output{env: s.env, tables: tables, analyzed: analyzed, screen: screen}
+	output := &output{env: s.env, file: s.file, tables: tables, analyzed: analyzed, screen: screen}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	defer signal.Stop(signals)
@@ -162,6 +178,7 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 // output shows the last result live during a run, and all of them after it. It implements run.Output.
 type output struct {
 	env      *command.Env
+	file     string // --output
 	tables   []*table
 	analyzed []string // the components of the queries after EXPLAIN ANALYZE
 	screen   *terminal.Screen
@@ -189,16 +206,30 @@ func (o *output) End(s *stats.Snapshot) error {
 	if s == nil {
 		return nil
 	}
-	for _, t := range o.tables {
-		if err := t.finish(); err != nil {
-			return fmt.Errorf("print: %w", err)
-		}
+	if err := o.finish(s); err != nil {
+		return err
 	}
 	if err := o.writeAnalysis(s); err != nil {
 		return err
 	}
 	if len(s.Errors) > 0 {
 		return fmt.Errorf("some rows could not be computed and are missing from the result; the first: %s", s.Errors[0].Message)
+	}
+	return nil
+}
+
+// finish prints or saves the rows that the tables have kept.
+func (o *output) finish(s *stats.Snapshot) error {
+	if o.file != "" {
+		if s.State != stats.Finished {
+			return fmt.Errorf("%s is not written, because the query has not read all of its input", o.file)
+		}
+		return o.tables[0].save(o.file)
+	}
+	for _, t := range o.tables {
+		if err := t.finish(); err != nil {
+			return fmt.Errorf("print: %w", err)
+		}
 	}
 	return nil
 }
