@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/basic"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/query/needs"
 	"github.com/gstorm/gstorm/stream/join"
 	"github.com/gstorm/gstorm/stream/match"
 	"github.com/gstorm/gstorm/stream/once"
@@ -46,8 +47,8 @@ type Plan struct {
 	*shape
 
 	span, period time.Duration
-	standard     *job.Standing      // nil: it is in the first dialect, or was started
-	comparisons  [][]job.Comparison // for each Equal of Needs; nil in the first dialect
+	standard     *job.Standing        // nil: it is in the first dialect, or was started
+	comparisons  [][]needs.Comparison // for each Equal of Needs; nil in the first dialect
 }
 
 // shape is the components of queries that differ only in constants by which they are found.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/query/needs"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
@@ -89,7 +90,7 @@ func (s *Streams) planStandard(text string) (*Plan, error) {
 	}
 	p := &Plan{Label: q.Name, Replaces: q.View, Warnings: q.Warnings, shape: &shape{Fields: q.Fields}, standard: q}
 	for _, need := range q.Needs {
-		listed, comparisons := sql.Need{Component: need.Component, Stream: need.Stream}, []job.Comparison(nil)
+		listed, comparisons := sql.Need{Component: need.Component, Stream: need.Stream}, []needs.Comparison(nil)
 		for _, e := range need.Equal {
 			listed.Equal, comparisons = append(listed.Equal, sql.Equal{Field: e.Field, Values: e.Values}), append(comparisons, e.Comparison)
 		}

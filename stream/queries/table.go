@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/query/needs"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -36,17 +36,17 @@ type table struct {
 // compared is a field that conditions compare with constants.
 type compared struct {
 	position int // in the tuple
-	job.Comparison
+	needs.Comparison
 }
 
 // conditions returns the comparisons with constants of one of the Needs.
-func (p *Plan) conditions(need int) []job.Equal {
-	all := make([]job.Equal, len(p.Needs[need].Equal))
+func (p *Plan) conditions(need int) []needs.Equal {
+	all := make([]needs.Equal, len(p.Needs[need].Equal))
 	for i, e := range p.Needs[need].Equal {
-		if all[i] = (job.Equal{Field: e.Field, Values: e.Values}); p.comparisons != nil {
+		if all[i] = (needs.Equal{Field: e.Field, Values: e.Values}); p.comparisons != nil {
 			all[i].Comparison = p.comparisons[need][i]
 		} else if _, is := e.Values[0].(float64); is {
-			all[i].Comparison = job.WithNumerals
+			all[i].Comparison = needs.WithNumerals
 		}
 	}
 	return all
@@ -97,8 +97,8 @@ func (t *table) put(h hash, r *running) {
 }
 
 // add adds a query that needs tuples of the stream.
-func (in *input) add(r *running, equal []job.Equal) {
-	slices.SortFunc(equal, func(a, b job.Equal) int { return in.Fields.Index(a.Field) - in.Fields.Index(b.Field) })
+func (in *input) add(r *running, equal []needs.Equal) {
+	slices.SortFunc(equal, func(a, b needs.Equal) int { return in.Fields.Index(a.Field) - in.Fields.Index(b.Field) })
 	if len(equal) == 0 {
 		in.all = append(in.all, r)
 		return
@@ -116,7 +116,7 @@ func (in *input) add(r *running, equal []job.Equal) {
 }
 
 // add adds a query below all combinations of values. key has those of the fields before. The query may be there already: bolt.give skips it then.
-func (t *table) add(key []byte, equal []job.Equal, r *running) {
+func (t *table) add(key []byte, equal []needs.Equal, r *running) {
 	if len(equal) == 0 {
 		t.put(hashOf(key), r)
 		return

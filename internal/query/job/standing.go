@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/query/needs"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 )
@@ -22,7 +23,7 @@ type Standing struct {
 	Fields   gstorm.Fields
 	Updating bool
 	// Needs has one element for each place at which it reads a stream. It needs a tuple if one of them fits.
-	Needs []Need
+	Needs []needs.Need
 	// Warnings name the state that grows for ever.
 	Warnings []string
 
@@ -38,7 +39,7 @@ type standingCompiler struct {
 	stream  func(name string) (*Stream, error)
 	tables  map[[2]string]*planner.Table // by component and stream
 	streams map[*planner.Table]*Stream
-	where   map[*syntax.From][]condition
+	where   map[*syntax.From][]needs.Condition
 }
 
 // CompileStanding plans a standing query. stream is as in Environment, but returns an error in place of nil. It reads no files. The error
@@ -83,12 +84,12 @@ func namedFields(text string) func(gstorm.Fields) gstorm.Fields {
 func compileStanding(text string, stream func(name string) (*Stream, error)) (*Standing, error) {
 	c := &standingCompiler{
 		compiler: newStandingCompiler(text), Standing: &Standing{}, stream: stream,
-		tables: map[[2]string]*planner.Table{}, streams: map[*planner.Table]*Stream{}, where: map[*syntax.From][]condition{},
+		tables: map[[2]string]*planner.Table{}, streams: map[*planner.Table]*Stream{}, where: map[*syntax.From][]needs.Condition{},
 	}
 	c.catalog.Find, c.catalog.Metered = c.find, true
 	if err := c.eachStatement(func(s *syntax.Statement, last bool) {
 		if s.Set == nil {
-			eachSelect(headOf(s).Query, func(sel *syntax.Select) { noteConditions(sel, c.where) })
+			eachSelect(headOf(s).Query, func(sel *syntax.Select) { needs.NoteConditions(sel, c.where) })
 		}
 		switch {
 		case last && s.Set != nil:
@@ -172,7 +173,8 @@ func (c *standingCompiler) find(f *syntax.From) *planner.Table {
 		clear(c.catalog.Tables)
 		c.tables[[2]string{s.Component, s.Name}], c.streams[t] = t, s
 	}
-	c.Needs = append(c.Needs, needOf(s, c.where[f]))
+	isField := func(column string) bool { return s.Fields.Contains(column) && column != s.Time }
+	c.Needs = append(c.Needs, needs.Of(s.Component, s.Name, c.where[f], isField))
 	return t
 }
 

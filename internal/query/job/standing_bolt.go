@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/budget"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -47,7 +48,7 @@ func storesUpdates(p *logical.Plan) bool {
 }
 
 // OverBudget is what the bolt of a standing query panics with if it takes too much. The bolt must not be used afterwards.
-type OverBudget = operator.OverBudget
+type OverBudget = budget.Exceeded
 
 // StandingKeeper is the bolt of a standing query with state. Its stored keys are those of the bolt sql, after a checksum of the columns of
 // its tables: nothing else notices that an upgrade has changed these.

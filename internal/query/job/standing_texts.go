@@ -71,3 +71,49 @@ func StandingScript(text string) string {
 	}
 	return text[:last.At] + "SELECT * FROM (" + text[head.Name.At+tokens[n].At:last.End] + ") AS result" + columns
 }
+
+// eachSelect visits the SELECTs of a query and of its subqueries.
+func eachSelect(q *syntax.Query, visit func(*syntax.Select)) {
+	if q == nil {
+		return
+	}
+	for _, v := range q.With {
+		eachSelect(v.Query, visit)
+	}
+	for _, part := range q.Union {
+		eachSelect(part, visit)
+	}
+	sel := q.Select
+	if sel == nil {
+		return
+	}
+	visit(sel)
+	expressions := slices.Concat([]*syntax.Expr{sel.Where, sel.Having, sel.Qualify}, sel.Group)
+	for _, item := range sel.Items {
+		expressions = append(expressions, item.Expr)
+	}
+	eachFrom(sel.From, func(f *syntax.From) {
+		if eachSelect(f.Query, visit); f.Join != nil {
+			expressions = append(expressions, f.Join.On)
+		}
+	})
+	for _, e := range expressions {
+		e.Walk(func(e *syntax.Expr) bool { eachSelect(e.Query, visit); return true })
+	}
+}
+
+// eachFrom visits a FROM and its parts, but not those of subqueries.
+func eachFrom(f *syntax.From, visit func(*syntax.From)) {
+	if f == nil {
+		return
+	}
+	switch visit(f); {
+	case f.Join != nil:
+		eachFrom(f.Join.Left, visit)
+		eachFrom(f.Join.Right, visit)
+	case f.Function != nil:
+		eachFrom(f.Function.Table, visit)
+	case f.Match != nil:
+		eachFrom(f.Match.Table, visit)
+	}
+}

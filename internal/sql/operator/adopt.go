@@ -97,7 +97,7 @@ func (a *adoption) moveCounted(r role, input int, byRow bool) {
 			rest = order + rowKey(e[1].([]any))
 		}
 		if j, is := a.node.Operator.(*Join); is && j.Bounds == nil {
-			rest = j.Dynamic.reordered(rest, input, e[1].([]any))
+			rest = j.Dynamic.Reordered(rest, input, e[1].([]any))
 		}
 		if equal := to.Get(head + rest); equal != nil {
 			e[0] = e[0].(int64) + equal[0].(int64)

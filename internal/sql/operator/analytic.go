@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/analytic"
+	"github.com/gstorm/gstorm/internal/sql/budget"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -145,7 +146,7 @@ func (o *Analytic) total(partition string, change Change) {
 // update recomputes the results of a partition.
 type update struct {
 	*Analytic
-	budget       *Budget
+	budget       *budget.Budget
 	partition    string
 	changes      []Change
 	span         analytic.Span
@@ -302,7 +303,7 @@ func (u *update) change(item *analytic.Item, carried, results value.Row) {
 	u.record = value.AppendRow(value.BeginRow(u.record[:0], itemResults+1), item.Row)
 	u.record = value.AppendRow(value.AppendRow(value.AppendInteger(u.record, int64(len(item.Order))), carried), results)
 	if u.budget != nil { // lists of frames take quadratic memory before they are emitted
-		u.budget.spend(keyed.SizeOf(results))
+		u.budget.Spend(keyed.SizeOf(results))
 	}
 	u.entries = append(u.entries, &keyed.Entry{Key: strings.Clone(item.Key), Packed: string(u.record)})
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/sql/budget"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/box"
@@ -67,7 +68,7 @@ type Context struct {
 	// Values is for the values of rows. After Flow.Borrow, the next step overwrites them.
 	Values box.Scratch
 	// Budget limits the work of the query; nil: nothing does.
-	Budget *Budget
+	Budget *budget.Budget
 
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them

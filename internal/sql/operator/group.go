@@ -183,7 +183,7 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 
 // absorb merges the accumulators of some rows into the windowed group of a row.
 func (g *Group) absorb(c *Context, row, accumulators value.Row) {
-	c.Budget.spendRows(0, 0) // it takes time and state
+	c.Budget.SpendRows(0, 0) // it takes time and state
 	if _, e := g.open(c, Change{row, 1}); e != nil {
 		g.merge(e[groupAccumulators].([]any), accumulators, g.Groups.Store)
 	}

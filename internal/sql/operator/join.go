@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/sql/dynamicfilter"
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -96,7 +97,7 @@ type Join struct {
 	Rows [2]*Table
 	TTL  *TTL
 	// Dynamic is set if a replacement on one side only concerns some rows of the other. It excludes Bounds and TTL.
-	Dynamic *DynamicFilter
+	Dynamic *dynamicfilter.Filter
 
 	shared, own, packed, record []byte // of the current row: the key of its partners, its key in Rows, its values, and its entry
 	replaces                    bool   // see isReplacement
@@ -134,7 +135,7 @@ const (
 func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 	result := c.room(1)
 	j.replaces = j.isReplacement(side, changes)
-	var replaced []keyRange // by the change before, together with the current one
+	var replaced []dynamicfilter.Range // by the change before, together with the current one
 	for i, change := range changes {
 		var ok bool
 		if j.shared, ok = j.appendKey(j.shared[:0], side, change.Row); !ok {
@@ -153,7 +154,7 @@ func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 		if replaced = j.replacedRows(side, changes[i:]); replaced != nil {
 			meets = replaced
 		} else if meets == nil {
-			meets = allRows
+			meets = dynamicfilter.AllRows
 		}
 		result = j.change(c, result, side, key, change, meets)
 	}
@@ -182,10 +183,10 @@ func (j *Join) tune() {
 }
 
 // change applies a change to a join without Bounds. It meets the other side's rows in some ranges.
-func (j *Join) change(c *Context, result []Change, side int, key string, change Change, meets []keyRange) []Change {
+func (j *Join) change(c *Context, result []Change, side int, key string, change Change, meets []dynamicfilter.Range) []Change {
 	rows, count := j.Rows[side], int64(1)
 	j.packed = value.AppendRow(j.packed[:0], change.Row)
-	j.own = j.Dynamic.appendOrder(append(j.own[:0], key...), side, change.Row)
+	j.own = j.Dynamic.AppendOrder(append(j.own[:0], key...), side, change.Row)
 	prefix := len(j.own)
 	j.place(prefix, change.Row, j.Retracts[side])
 	if change.Sign < 0 {
@@ -202,7 +203,7 @@ func (j *Join) change(c *Context, result []Change, side int, key string, change 
 	var partners int64
 	for _, r := range meets {
 		var more int64
-		result, more = j.meet(c, result, side, change, key, r.from, r.to)
+		result, more = j.meet(c, result, side, change, key, r.From, r.To)
 		partners += more
 	}
 	result = j.alone(result, side, change.Row, partners > 0, int64(change.Sign))
@@ -287,7 +288,7 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 		if unused == nil {
 			unused = c.row(j.Widths[0] + j.Widths[1])
 		}
-		c.Budget.spendRows(int(count), len(unused))
+		c.Budget.SpendRows(int(count), len(unused))
 		if !c.pairs(&j.Pairing, j.fill(unused, side, change.Row, row), count*int64(change.Sign)) {
 			return true
 		}
@@ -354,4 +355,50 @@ func (j *Join) Advance(c *Context, emit Emit) {
 			emit(func() []Change { return j.alone(nil, side, e.Value()[joinRow].([]any), false, 1) })
 		}
 	})
+}
+
+// replacedRows returns the rows that the first two of some changes have to meet, if these replace a row with thresholds; otherwise nil.
+// j.shared is the join key of the first.
+func (j *Join) replacedRows(side int, changes []Change) []dynamicfilter.Range {
+	isReplacement := len(changes) > 1 && changes[0].Sign < 0 && changes[1].Sign > 0
+	if j.Dynamic == nil || side == j.Dynamic.Side || !isReplacement {
+		return nil
+	}
+	if key, ok := j.key(side, changes[1].Row); !ok || key != string(j.shared) {
+		return nil
+	}
+	if fixed := j.Dynamic.Fixed; len(fixed) > 0 && !sameIn(changes[0].Row, changes[1].Row, fixed) {
+		return dynamicfilter.AllRows
+	}
+	return j.Dynamic.Affected(changes[0].Row, changes[1].Row)
+}
+
+// hasExpired reports whether the current row, which has no partner, never gets one. j.own is its key.
+func (j *Join) hasExpired(key string) bool {
+	order := string(j.own[len(key):])
+	if dynamicfilter.IsNull(order) {
+		return true
+	}
+	_, other := j.Rows[1-j.Dynamic.Side].First(key)
+	if other == nil {
+		return false
+	}
+	below := j.Dynamic.BelowFloor(other[joinRow].([]any))
+	return order >= below.From && order < below.To
+}
+
+// dropExpired deletes the rows below the floor of the other side's new row.
+func (j *Join) dropExpired(key string, row value.Row) {
+	var expired []string
+	rows, below := j.Rows[j.Dynamic.Side], j.Dynamic.BelowFloor(row)
+	rows.Entries(key, below.From, func(e *keyed.Entry) bool {
+		if e.Key[len(key):] >= below.To {
+			return false
+		}
+		expired = append(expired, e.Key)
+		return true
+	})
+	for _, key := range expired {
+		rows.Put(key, nil)
+	}
 }

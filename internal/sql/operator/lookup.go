@@ -121,7 +121,7 @@ func (l *Lookup) truncate(row value.Row) {
 
 func (l *Lookup) join(c *Context, row value.Row) (result []Change) {
 	try := func(_ string, counted value.Row) bool {
-		c.Budget.spendRows(int(counted[0].(int64)), l.Widths[0]+l.Widths[1])
+		c.Budget.SpendRows(int(counted[0].(int64)), l.Widths[0]+l.Widths[1])
 		if pair := l.pair(0, row, counted[1].([]any)); l.holds(pair) {
 			result = appendTimes(result, pair, counted[0].(int64))
 		}

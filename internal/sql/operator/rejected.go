@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/probe"
+	"github.com/gstorm/gstorm/internal/sql/budget"
+	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
@@ -46,7 +48,7 @@ func (f *Flow) apply(n *Node, input int, changes []Change) []Change {
 		m.results(changes)
 	}
 	if c.Budget != nil {
-		c.Budget.spendResult(n, changes)
+		n.spendResult(c.Budget, changes)
 	}
 	if n.queues {
 		f.queue = append(f.queue, queued{n, changes})
@@ -72,8 +74,8 @@ func (f *Flow) attempt(do func()) error {
 func (f *Flow) drain(out func([]Change)) {
 	for i := 0; i < len(f.queue); i++ {
 		n, rows := f.queue[i].node, f.queue[i].rows
-		if budget := f.context.Budget; budget != nil && !n.queues {
-			budget.spendResult(n, rows)
+		if f.context.Budget != nil && !n.queues {
+			n.spendResult(f.context.Budget, rows)
 		}
 		var result []Change
 		climb := func() { result = f.climb(n, append(f.context.room(len(rows)), rows...)) }
@@ -127,4 +129,25 @@ func (f *Flow) Rejected(lost func(error)) {
 		lost(err)
 	}
 	f.rejected = nil
+}
+
+// spendResult pays for changes of a node's result as far as the next operator, or the caller, may copy their values.
+func (n *Node) spendResult(b *budget.Budget, changes []Change) {
+	next := n.parent
+	if next != nil && next.RowWise() && n.Tolerance == nil {
+		return
+	}
+	var group *Group
+	if next != nil && n.Tolerance == nil {
+		group, _ = next.Operator.(*Group)
+	}
+	for _, c := range changes {
+		if group == nil {
+			b.Spend(keyed.SizeOf(c.Row))
+			continue
+		}
+		for _, column := range group.Key {
+			b.Spend(keyed.SizeOf(c.Row[column]))
+		}
+	}
 }

@@ -299,3 +299,12 @@ func (f *Flow) Tables() []Stored {
 	}
 	return all
 }
+
+// Stateless reports whether the result of an operator depends only on its current row.
+func Stateless(o Operator) bool {
+	switch o.(type) {
+	case Pass, *Project, *Filter, *Expand, *Windows, *Map, *Check:
+		return true
+	}
+	return false
+}

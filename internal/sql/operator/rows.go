@@ -121,7 +121,7 @@ func (e *Expand) Apply(c *Context, _ int, changes []Change) (result []Change) {
 
 // expand appends a change once for each element of all, with that at the end of its row.
 func expand(c *Context, result []Change, change Change, all []value.Row) []Change {
-	c.Budget.spendRows(len(all), len(change.Row))
+	c.Budget.SpendRows(len(all), len(change.Row))
 	if result == nil {
 		result = c.room(len(all))
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/aggregate"
 	"github.com/gstorm/gstorm/internal/sql/analytic"
 	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/frame"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -141,7 +142,7 @@ func withColumns(columns, more []*column) []*column {
 func (p *planner) updatingOver(r *relation, calls []*term, replaced map[string]*column) *relation {
 	_, _, _, partition, order := calls[0].parts()
 	for _, t := range calls {
-		if offset := rangeOffset(t.aggregate.over); offset != nil {
+		if offset := frame.RangeOffset(t.aggregate.over); offset != nil {
 			order = []*term{p.rangeOrder(offset, order)}
 		}
 	}
@@ -152,8 +153,8 @@ func (p *planner) updatingOver(r *relation, calls []*term, replaced map[string]*
 		}
 	}
 	for _, t := range calls {
-		frame := p.frameText(t.aggregate.over)
-		replaced[t.key] = w.add(w.function(t), t.shape.Type, fact(frame+t.aggregate.Nulls, strings.TrimSpace(t.text+" "+frame), t))
+		written := frame.Text(t.aggregate.over, p.distance)
+		replaced[t.key] = w.add(w.function(t), t.shape.Type, fact(written+t.aggregate.Nulls, strings.TrimSpace(t.text+" "+written), t))
 		if t.op == "ROW_NUMBER" {
 			w.number = replaced[t.key]
 		}
@@ -224,10 +225,10 @@ func (p *planner) unified(t, other *term) *term {
 }
 
 func (w *partitions) aggregate(t *term) analytic.Function {
-	frame, call := w.frame(t.aggregate.over), *t
+	bounds, call := w.frame(t.aggregate.over), *t
 	pick, _ := t.aggregate.function.(aggregate.Pick)
 	_, lists := t.aggregate.function.(aggregate.List)
-	whole := frame.From.Unit == analytic.Unbounded && frame.To.Unit == analytic.Unbounded && !lists && !pick.Positional
+	whole := bounds.From.Unit == analytic.Unbounded && bounds.To.Unit == analytic.Unbounded && !lists && !pick.Positional
 	arguments, filter, order, _, _ := t.parts()
 	call.args, call.aggregate = slices.Clone(t.args), new(*t.aggregate)
 	call.aggregate.function = byMeaning(t.aggregate.function)
@@ -248,11 +249,11 @@ func (w *partitions) aggregate(t *term) analytic.Function {
 		w.totals = append(w.totals, &call)
 		return analytic.Total(len(w.totals) - 1)
 	}
-	framed := w.framed(&call, !frame.Grows())
-	if stores, _ := aggregate.UsesTable(t.aggregate.function); frame.Grows() && !stores && !t.aggregate.Distinct && !pick.Positional {
-		return &analytic.Running{Aggregate: framed, Frame: frame}
+	framed := w.framed(&call, !bounds.Grows())
+	if stores, _ := aggregate.UsesTable(t.aggregate.function); bounds.Grows() && !stores && !t.aggregate.Distinct && !pick.Positional {
+		return &analytic.Running{Aggregate: framed, Frame: bounds}
 	}
-	return &analytic.Sliding{Aggregate: framed, Frame: frame}
+	return &analytic.Sliding{Aggregate: framed, Frame: bounds}
 }
 
 // framed compiles an aggregate of columns, whose values are no part of the state.
@@ -277,4 +278,79 @@ func orderedFact(layout []*column, exact bool) *term {
 		places = nil
 	}
 	return fact(fmt.Sprint(places), nameTerms(terms), terms...)
+}
+
+// distance returns the offset of a bound: an integer, or for RANGE a number or an interval.
+func (p *planner) distance(unit string, offset *syntax.Expr) any {
+	letter := byte('i')
+	if unit == "RANGE" {
+		letter = 'v'
+		if p.bind(offset, &scope{}).shape.Type.Kind.Numeric() {
+			letter = 'n'
+		}
+	}
+	v := p.constant(offset, letter, unit)
+	interval, isInterval := v.(value.Interval)
+	if min(interval.Months, interval.Micros) < 0 || !isInterval && value.Compare(v, int64(0)) < 0 {
+		syntax.Fail(offset.At, "PRECEDING and FOLLOWING can't be negative")
+	}
+	return v
+}
+
+func (p *planner) frameKey(w *syntax.Window) string {
+	return fmt.Sprint(len(w.Partition), " ", frame.Text(w, p.distance))
+}
+
+// rangeOrder returns the term of ORDER BY as the number or time to which an offset is added.
+func (p *planner) rangeOrder(offset *syntax.Expr, order []*term) *term {
+	if len(order) != 1 {
+		syntax.Fail(offset.At, "RANGE with an offset takes one column in ORDER BY: ROWS counts rows in any order")
+	}
+	_, isInterval := p.distance("RANGE", offset).(value.Interval)
+	switch kind := order[0].shape.Type.Kind; {
+	case isInterval && (kind.Temporal() || kind == value.IntervalKind), !isInterval && kind.Numeric():
+		return order[0]
+	case kind != value.Any:
+		syntax.Fail(offset.At, "the offset of RANGE is a number for a number, and an INTERVAL for a date or timestamp, but %s is %s", order[0].text, order[0].shape.Type)
+	case isInterval:
+		return p.converted(order[0], 't', "RANGE")
+	}
+	return p.converted(order[0], 'n', "RANGE")
+}
+
+func (w *partitions) frame(of *syntax.Window) (result analytic.Frame) {
+	f := frame.Of(of)
+	bound := func(b syntax.Bound) analytic.Bound {
+		switch {
+		case b.Offset == nil && (b.Side != 0 || f.Unit != "ROWS" && len(w.order) == 0):
+			return analytic.Bound{}
+		case b.Offset != nil && f.Unit == "RANGE":
+			distance := w.distance(f.Unit, b.Offset)
+			interval, _ := distance.(value.Interval)
+			result.Uneven = result.Uneven || interval.Months != 0 && w.order[0].typ.Kind == value.TimestampKind
+			return w.rangeBound(w.literal(b.Offset.At, distance), b.Side)
+		}
+		counted := analytic.Bound{Unit: analytic.Groups}
+		if f.Unit == "ROWS" {
+			counted.Unit = analytic.Rows
+		}
+		if b.Offset != nil {
+			counted.Offset = b.Side * w.count(b.Offset, f.Unit)
+		}
+		return counted
+	}
+	result.From = bound(f.From)
+	result.To = bound(f.To)
+	return result
+}
+
+func (w *partitions) rangeBound(distance *term, side int) analytic.Bound {
+	by, op := w.directions[0], "+"
+	if side < 0 != by.Descending {
+		op = "-"
+	}
+	column := w.place(w.apply(distance.at, op, w.reference(distance.at, w.order[0]), distance))
+	return analytic.Bound{Unit: analytic.Range, Order: func(row value.Row) string {
+		return string(value.AppendSortKey(make([]byte, 0, 32), row[column], by.Descending, by.NullsFirst))
+	}}
 }

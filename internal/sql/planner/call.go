@@ -201,7 +201,7 @@ func (p *Plan) OrderKeys() map[int][]string {
 	found, last := map[int][]string{}, p.Stages[len(p.Stages)-1]
 	var key []*column
 	if p.overwrites && !p.Updating {
-		key = columnsAt(last.Root, p.Key)
+		key = tree.ColumnsAt(last.Root, p.Key)
 	}
 	last.findOrderKeys(last.Root, key, found)
 	return found
@@ -232,7 +232,7 @@ func (s *Stage) findOrderKeys(n *operator.Node, key []*column, found map[int][]s
 		before.findOrderKeys(before.Root, key, found)
 	}
 	if showsInputOrder(n, false) && !notesOf(n.Inputs[0]).updating {
-		key = columnsAt(n.Inputs[0], partition)
+		key = tree.ColumnsAt(n.Inputs[0], partition)
 	}
 	for _, input := range n.Inputs {
 		s.findOrderKeys(input, key, found)

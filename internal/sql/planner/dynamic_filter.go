@@ -3,12 +3,13 @@ package planner
 import (
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/sql/dynamicfilter"
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// This file finds the joins of a finished stage that can have an operator.DynamicFilter. It changes neither operators nor columns, so
+// This file finds the joins of a finished stage that can have a dynamicfilter.Filter. It changes neither operators nor columns, so
 // stored state continues.
 
 // comparison is a condition that compares a value of one side of a join with a threshold from the other side.
@@ -83,7 +84,7 @@ func isUniqueBy(key, columns []*column) bool { return key != nil && containsAll(
 type thresholdUses struct {
 	*planner
 	rows, thresholds *relation
-	filter           operator.DynamicFilter
+	filter           dynamicfilter.Filter
 	ordered          *term     // identifies filter.Value
 	compared         []*term   // filter.Thresholds
 	fixed            []*column // those that it uses in another way, and columns of the other side
@@ -93,7 +94,7 @@ type thresholdUses struct {
 func (p *planner) addDynamicFilter(n *operator.Node, side int, above []*operator.Node) {
 	j, on := n.Operator.(*operator.Join), notesOf(n.Inputs[0]).on
 	u := &thresholdUses{
-		planner: p, filter: operator.DynamicFilter{Side: side},
+		planner: p, filter: dynamicfilter.Filter{Side: side},
 		rows: &relation{layout: notesOf(n.Inputs[side]).layout}, thresholds: &relation{layout: notesOf(n.Inputs[1-side]).layout},
 	}
 	for _, t := range on { // first, so that the rows get the order in which they expire
@@ -149,7 +150,7 @@ func (u *thresholdUses) follow(n *operator.Node, above []*operator.Node) (carrie
 // read notes how a term uses the thresholds. filters says that it decides alone which rows are kept.
 func (u *thresholdUses) read(t *term, filters bool) {
 	if c, ok := u.comparisonOf(t, u.rows, u.thresholds); ok && u.orders(c) {
-		var threshold operator.Threshold
+		var threshold dynamicfilter.Threshold
 		if u.filter.Value, threshold.Value = u.operands(c); filters {
 			threshold.Passes = map[byte]int{'>': 1, '<': -1}[c.op[0]]
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/aggregate"
 	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/frame"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -49,7 +50,7 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 	if e.Op == "COUNT" && (len(written) == 0 || len(written) == 1 && written[0].Kind == syntax.Star && !e.Distinct) {
 		written = []*syntax.Expr{countedRows(e, s)}
 	}
-	a, args := &aggregateCall{Expr: e, arguments: len(written), over: p.overOf(e, s)}, p.bindAll(written, s)
+	a, args := &aggregateCall{Expr: e, arguments: len(written), over: frame.Resolve(e, s.windows)}, p.bindAll(written, s)
 	var result value.Type
 	if aggregate.Exists(e.Op) {
 		p.checkWithinGroup(e, args)

@@ -349,3 +349,18 @@ func countedRows(e *syntax.Expr, s *scope) *syntax.Expr {
 	}
 	return &syntax.Expr{Kind: syntax.Path, At: e.At, Names: []syntax.Name{{Text: markTable}, name}}
 }
+
+// joinColumns returns the key of a join on one side, with nil where it is an expression or is converted.
+func joinColumns(n *operator.Node, side int) []*column {
+	equalities := notesOf(n.Inputs[0]).joinKey
+	columns := make([]*column, len(equalities))
+	for i, t := range equalities {
+		kind := t.args[0].shape.Type.Kind
+		for _, operand := range t.args {
+			if kind == t.args[1].shape.Type.Kind && kind != value.Any && kind < value.Array && slices.Contains(notesOf(n.Inputs[side]).layout, operand.column) {
+				columns[i] = operand.column
+			}
+		}
+	}
+	return columns
+}

@@ -34,7 +34,7 @@ func soleSessions(input *operator.Node, key []*column) *operator.Sessions {
 		return nil
 	}
 	sessions := n.Operator.(*operator.Sessions)
-	if !containsAll(key, columnsAt(n.Inputs[0], sessions.Partition)) {
+	if !containsAll(key, tree.ColumnsAt(n.Inputs[0], sessions.Partition)) {
 		return nil
 	}
 	return sessions
@@ -76,7 +76,7 @@ func (s *Stage) OffersLateness() (offers bool) {
 	return offers && !sorts && s.plan.Lateness == 0
 }
 
-// withRevisedWindows is withWindows for sessions, and for casts of bounds.
+// withRevisedWindows is tree.WithWindows for sessions, and for casts of bounds.
 func withRevisedWindows(columns []*column, n *operator.Node) []*column {
 	walk(n, 0, func(n *operator.Node, _ int) {
 		var step int64
@@ -116,7 +116,7 @@ func (s *Stage) windowedNodes() (nodes []*operator.Node) {
 
 // Filters reports whether the steps after the stage's last operator with state can drop or multiply rows.
 func (s *Stage) Filters() bool {
-	for n := s.Root; stateless(n.Operator) && len(n.Inputs) > 0; n = n.Inputs[0] {
+	for n := s.Root; operator.Stateless(n.Operator) && len(n.Inputs) > 0; n = n.Inputs[0] {
 		switch n.Operator.(type) {
 		case *operator.Filter, *operator.Expand, operator.Pass:
 			return true
@@ -178,7 +178,7 @@ func (s *Stage) Window() *rowkind.Window {
 	}
 	w := &rowkind.Window{Ordered: s.OrdersByTime(), Replaces: replacesWindows(s.Root)}
 	last := s.Root
-	for stateless(last.Operator) && len(last.Inputs) == 1 {
+	for operator.Stateless(last.Operator) && len(last.Inputs) == 1 {
 		last = last.Inputs[0]
 	}
 	group, _ := nodes[0].Operator.(*operator.Group)
@@ -259,7 +259,7 @@ func staysTrue(t *term, key []*column) bool {
 // fixedColumns returns rowkind.Window.Bounds and Fixed for the node of a Revisable group.
 func (p *Plan) fixedColumns(n *operator.Node, group *operator.Group) (bounds, fixed []string) {
 	key, windows := notesOf(n).layout[:len(group.Key)], operator.WindowsBefore(n.Inputs[0])
-	identifying := withWindows([]*column{notesOf(n.Inputs[0]).layout[group.Window]}, n)
+	identifying := tree.WithWindows([]*column{notesOf(n.Inputs[0]).layout[group.Window]}, n)
 	for i, c := range p.result {
 		if !isFixed(&term{column: c}, key) {
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/physical"
 )
 
 // notes has what the planner knows of a node, and its operator only has as closures.
@@ -29,7 +30,7 @@ type notes struct {
 	reads   []*term
 	passes  []*column
 	on      []*term // as joinKey: the conditions that decide about each pair
-	ordered *term   // see operator.DynamicFilter.Value
+	ordered *term   // see dynamicfilter.Filter.Value
 }
 
 type clause struct {
@@ -42,6 +43,16 @@ func notesOf(n *operator.Node) *notes {
 		n.Notes = &notes{}
 	}
 	return n.Notes.(*notes)
+}
+
+// tree reads the notes for the physical properties.
+var tree = physical.Tree[column]{
+	Layout:       func(n *operator.Node) []*column { return notesOf(n).layout },
+	Key:          func(n *operator.Node) []*column { return notesOf(n).key },
+	JoinKey:      joinColumns,
+	Names:        nameColumns,
+	NoteExchange: func(n *operator.Node, to string) { notesOf(n).exchange = to },
+	Spread:       func(n *operator.Node) *[]int { return &notesOf(n).spread },
 }
 
 // noteClause adds a clause to the meaning of a node.

@@ -84,7 +84,7 @@ func versionKeys(left, right *relation, s *source, on []*term) (keys, rest []*te
 // rowSource returns the table from which the right side of a lookup derives row by row; nil: there is none.
 func (p *planner) rowSource(left, right *relation, on []*term) *operator.RowSource {
 	leaf, filters, expands := right.node, false, false
-	for ; len(leaf.Inputs) == 1 && stateless(leaf.Operator); leaf = leaf.Inputs[0] {
+	for ; len(leaf.Inputs) == 1 && operator.Stateless(leaf.Operator); leaf = leaf.Inputs[0] {
 		switch leaf.Operator.(type) {
 		case *operator.Filter:
 			filters = true

@@ -3,6 +3,7 @@ package planner
 import (
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/sql/aggregate"
 	"github.com/gstorm/gstorm/internal/sql/analytic"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
@@ -190,3 +191,37 @@ func (p *planner) distinctOn(r *relation, q *syntax.Query, keys, order []*term) 
 	r, _ = p.top(r, q.At, keys, order[first:], q.Order[first:], operator.RowNumber, 1)
 	return r
 }
+
+// resultKey returns the columns within whose values the changes of a stage's result have an order; nil: they have none.
+func (s *Stage) resultKey() []int {
+	switch {
+	case s.Call != nil:
+		return nil
+	case s.plan.Key != nil || !s.plan.Updating:
+		return s.plan.Key
+	}
+	whole := make([]int, len(s.plan.Columns))
+	for i := range whole {
+		whole[i] = i
+	}
+	return whole
+}
+
+// ReadsOrder reports whether the final result can depend on the order in which rows pass the stages.
+func (p *Plan) ReadsOrder() (reads bool) {
+	for _, s := range p.Stages {
+		walk(s.Root, 0, func(n *operator.Node, _ int) {
+			switch o := n.Operator.(type) {
+			case *operator.Join, *operator.Panes, *operator.Values, *operator.CurrentTime:
+			case *operator.Group:
+				reads = reads || slices.ContainsFunc(o.List, isOrdered)
+			default:
+				reads = reads || !operator.Stateless(o)
+			}
+		})
+	}
+	return reads || p.ReadsWatermark || p.overwrites
+}
+
+// isOrdered reports whether an aggregate depends on the order of its values.
+func isOrdered(a operator.Aggregate) bool { return aggregate.Ordered(a.Function) }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sql/aggregate"
 	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/frame"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -25,7 +26,7 @@ func isOffset(op string) bool { return op == "LAG" || op == "LEAD" }
 
 func isNth(op string) bool { return op == "FIRST_VALUE" || op == "LAST_VALUE" || op == "NTH_VALUE" }
 
-func countsRows(w *syntax.Window) bool { return frameOf(w).Unit == "ROWS" }
+func countsRows(w *syntax.Window) bool { return frame.Of(w).Unit == "ROWS" }
 
 // checkNullTreatment refuses IGNORE NULLS and RESPECT NULLS where the call would not follow them.
 func checkNullTreatment(e *syntax.Expr) {
@@ -175,7 +176,7 @@ func (p *planner) streams(t *term) bool {
 	case a.function == nil:
 		return t.op == "ROW_NUMBER"
 	}
-	_, ok := p.preceding(a.over)
+	_, ok := frame.Preceding(a.over, p.distance)
 	return ok && a.Nulls != "RESPECT" && (countsRows(a.over) || len(a.over.Order) == 1)
 }
 
@@ -257,7 +258,7 @@ func (p *planner) partitionTTL(at int, partition []*column, keeps string) *opera
 // frames computes aggregates with the same frame, or ROW_NUMBER.
 func (p *planner) frames(r *relation, calls []*term, partition []*column, time *column, clock operator.Clock) *relation {
 	w := calls[0].aggregate.over
-	preceding, _ := p.preceding(w)
+	preceding, _ := frame.Preceding(w, p.distance)
 	step := &operator.Over{Rows: countsRows(w), Preceding: preceding, Clock: clock, Partitions: p.Store.NewTable(), Frames: p.Store.NewTable(), Ends: p.Store.NewTable()}
 	if calls[0].op == "ROW_NUMBER" {
 		count := aggregate.Untyped("COUNT")

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/sql/budget"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -34,7 +35,7 @@ type Catalog struct {
 	TTL int64
 	// Lateness is the declared allowed lateness of windows and interval joins, in microseconds. Their results then update, but for those of inner joins.
 	Lateness int64
-	// Metered gives plans an operator.Budget, which also covers their constants while they are made.
+	// Metered gives plans a budget.Budget, which also covers their constants while they are made.
 	Metered bool
 	// Reorder lets joins run in another order than the written one, and NOT IN look up its values, where that avoids a cross product.
 	Reorder bool
@@ -172,7 +173,7 @@ const largest = 200_000
 func newPlanner(catalog *Catalog) *planner {
 	p := &planner{Plan: &Plan{Store: new(operator.Store), Context: new(operator.Context), Used: map[any]bool{}}, catalog: catalog, keys: map[string]string{}, rowCounts: map[*syntax.From]bool{}}
 	if catalog.Metered {
-		p.Context.Budget = &operator.Budget{Store: p.Store}
+		p.Context.Budget = &budget.Budget{Store: p.Store}
 	}
 	return p
 }
@@ -205,7 +206,7 @@ func NewView(catalog *Catalog, q *syntax.Query, at int, reserved string) (*Plan,
 	return planned(catalog, func(p *planner) {
 		r := p.query(q, nil)
 		if r.key == nil {
-			r.key = derivedKey(r)
+			r.key = tree.DerivedKey(r.input())
 		}
 		ttl, bounded := lastTTL(r.node)
 		mayUpdate := !slices.ContainsFunc(r.scope, func(b binding) bool { return b.name == reserved })
@@ -222,7 +223,7 @@ func NewView(catalog *Catalog, q *syntax.Query, at int, reserved string) (*Plan,
 // lastTTL returns the TTL of the last operator with state below a node, if that can retract what it forgets. bounded reports that the operator has
 // a limited number of results.
 func lastTTL(n *operator.Node) (ttl *operator.TTL, bounded bool) {
-	for stateless(n.Operator) && len(n.Inputs) == 1 {
+	for operator.Stateless(n.Operator) && len(n.Inputs) == 1 {
 		n = n.Inputs[0]
 	}
 	switch step := n.Operator.(type) {
@@ -325,7 +326,7 @@ func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
 		key = append(key, p.resolve(&scope{bindings: r.scope}, []syntax.Name{name}).column)
 	}
 	p.overwrites = r.key == nil || !containsAll(key, r.key)
-	if p.Lateness > 0 && identifies(withRevisedWindows(key, r.node), r.node) { // one bound identifies a window; other plans stay as they were stored
+	if p.Lateness > 0 && tree.Identifies(withRevisedWindows(key, r.node), r.node) { // one bound identifies a window; other plans stay as they were stored
 		p.overwrites = false
 	}
 	if r.updating && p.overwrites {
@@ -392,7 +393,7 @@ func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 	p.noteLostOrders(root, p.presented && p.shown == nil)
 	s.tolerate(root, nil)
 	p.pace(s, root, false)
-	s.placeResult(s.resultKey())
+	s.Result = tree.Partition(root, s.resultKey())
 	p.Stages = append(p.Stages, s)
 }
 
@@ -417,7 +418,7 @@ func walk(n *operator.Node, depth int, visit func(n *operator.Node, depth int)) 
 
 // Stateful reports whether the stage's result depends on more than its current row.
 func (s *Stage) Stateful() (stateful bool) {
-	walk(s.Root, 0, func(n *operator.Node, _ int) { stateful = stateful || !stateless(n.Operator) })
+	walk(s.Root, 0, func(n *operator.Node, _ int) { stateful = stateful || !operator.Stateless(n.Operator) })
 	return stateful || s.plan.ReadsWatermark
 }
 
@@ -427,14 +428,6 @@ func (s *Stage) EventTime(row value.Row) (at value.Timestamp, ok bool) {
 		return TimeColumn{Index: CallArguments + len(s.Arguments)}.of(row)
 	}
 	return s.plan.Time.of(row)
-}
-
-func stateless(o operator.Operator) bool {
-	switch o.(type) {
-	case operator.Pass, *operator.Project, *operator.Filter, *operator.Expand, *operator.Windows, *operator.Map, *operator.Check:
-		return true
-	}
-	return false
 }
 
 // ttl returns the TTL of an operator whose state can grow for ever. Without one, it notes the operator.

@@ -76,7 +76,7 @@ func allowNetChanges(n *operator.Node) (nets bool) {
 	case *operator.Lookup, *operator.Calls: // they see rows as they are at the moment
 		return false
 	case *operator.Latest:
-		if orderDecides(columnsAt(n.Inputs[0], o.Key), n.Inputs[0]) {
+		if orderDecides(tree.ColumnsAt(n.Inputs[0], o.Key), n.Inputs[0]) {
 			return false
 		}
 	case *operator.Group:
@@ -104,7 +104,7 @@ func orderDecides(key []*column, n *operator.Node) bool {
 			key = append(key, notesOf(n).layout[len(group.Key):]...)
 		}
 	})
-	return !identifies(key, n)
+	return !tree.Identifies(key, n)
 }
 
 // keepsChanging reports whether a row of a node's result can change with each row of the input.
@@ -113,7 +113,7 @@ func keepsChanging(n *operator.Node) bool {
 	case *operator.Group, *operator.Top, *operator.Results:
 		return notesOf(n).updating
 	}
-	return stateless(n.Operator) && slices.ContainsFunc(n.Inputs, keepsChanging)
+	return operator.Stateless(n.Operator) && slices.ContainsFunc(n.Inputs, keepsChanging)
 }
 
 // finalRows returns a node that takes the place of an input, and emits its rows at the end.
@@ -157,4 +157,14 @@ func (s *Stage) endless() bool {
 		}
 		return !in.Table.Bounded
 	})
+}
+
+// keyPlaces returns the places of a node's key in its rows, as far as they have it.
+func keyPlaces(of *notes) (places []int) {
+	for _, c := range of.key {
+		if i := slices.Index(of.layout, c); i >= 0 {
+			places = append(places, i)
+		}
+	}
+	return places
 }

@@ -1,4 +1,5 @@
-package operator
+// Package budget limits the memory and the time that a standing query may take.
+package budget
 
 import (
 	"fmt"
@@ -20,13 +21,13 @@ const (
 	costOfCall = lookEvery / 4096
 )
 
-// OverBudget is what a flow panics with when its Budget is spent, and says why. The flow must not be used afterwards.
-type OverBudget string
+// Exceeded is what a flow panics with when its Budget is spent, and says why. The flow must not be used afterwards.
+type Exceeded string
 
 // Budget limits the bytes that a query reads and builds between two calls of Renew, and so its memory and time. Closing windows
 // handles much of the state, so twice the size of that is allowed on top. A nil Budget has no limit.
 type Budget struct {
-	Store *Store
+	Store *keyed.Store
 
 	// Clock returns a time in microseconds; nil: time is not limited.
 	Clock func() int64
@@ -49,10 +50,11 @@ func (b *Budget) Renew() {
 	b.spent, b.forState, b.looked, b.busy = 0, 2*b.state, 0, 0
 }
 
-func (b *Budget) spend(bytes int) {
+// Spend pays for some bytes, and panics with Exceeded if that is too much. b must not be nil.
+func (b *Budget) Spend(bytes int) {
 	b.spent += int64(bytes)
 	if b.spent > budgetBytes+b.forState {
-		panic(OverBudget(fmt.Sprintf("it needs more than %d MB of rows and values for one tuple or watermark: make fewer rows by UNNEST, joins and windows, or smaller values", budgetBytes>>20)))
+		panic(Exceeded(fmt.Sprintf("it needs more than %d MB of rows and values for one tuple or watermark: make fewer rows by UNNEST, joins and windows, or smaller values", budgetBytes>>20)))
 	}
 	b.unseen += int64(bytes) + costOfCall
 	if b.unseen > lookEvery {
@@ -65,7 +67,7 @@ func (b *Budget) look() {
 	b.unseen = 0
 	b.state, _ = b.Store.Resident()
 	if b.state > mostStateBytes {
-		panic(OverBudget(fmt.Sprintf("it holds more than %d MB of state: a shorter time, a time to live, or smaller values would help", mostStateBytes>>20)))
+		panic(Exceeded(fmt.Sprintf("it holds more than %d MB of state: a shorter time, a time to live, or smaller values would help", mostStateBytes>>20)))
 	}
 	if b.Clock == nil {
 		return
@@ -76,36 +78,15 @@ func (b *Budget) look() {
 	}
 	b.looked = now
 	if b.busy > mostBusy {
-		panic(OverBudget(fmt.Sprintf("it took more than %d seconds for one tuple or watermark", mostBusy/value.Second)))
+		panic(Exceeded(fmt.Sprintf("it took more than %d seconds for one tuple or watermark", mostBusy/value.Second)))
 	}
 }
 
-// spendRows pays for rows that share their values with others.
-func (b *Budget) spendRows(rows, width int) {
+// SpendRows pays for rows that share their values with others.
+func (b *Budget) SpendRows(rows, width int) {
 	const bytesPerRow, bytesPerValue = 64, 16
 	if b != nil {
-		b.spend(rows * (bytesPerRow + bytesPerValue*width))
-	}
-}
-
-// spendResult pays for changes of a node's result as far as the next operator, or the caller, may copy their values.
-func (b *Budget) spendResult(n *Node, changes []Change) {
-	next := n.parent
-	if next != nil && next.RowWise() && n.Tolerance == nil {
-		return
-	}
-	var group *Group
-	if next != nil && n.Tolerance == nil {
-		group, _ = next.Operator.(*Group)
-	}
-	for _, c := range changes {
-		if group == nil {
-			b.spend(keyed.SizeOf(c.Row))
-			continue
-		}
-		for _, column := range group.Key {
-			b.spend(keyed.SizeOf(c.Row[column]))
-		}
+		b.Spend(rows * (bytesPerRow + bytesPerValue*width))
 	}
 }
 
@@ -116,7 +97,7 @@ func (b *Budget) Metered(f eval.Func) eval.Func {
 	}
 	return func(row value.Row) any {
 		v := f(row)
-		b.spend(1 + keyed.SizeOf(v))
+		b.Spend(1 + keyed.SizeOf(v))
 		return v
 	}
 }

@@ -1,4 +1,5 @@
-package job
+// Package needs finds the tuples that a standing query can do without, from the constants in its conditions.
+package needs
 
 import (
 	"encoding/json"
@@ -83,8 +84,8 @@ func (c Comparison) keyOfOther(v any) (key any, comparable bool) {
 	return c.Key(v)
 }
 
-// condition is an operand of AND in a WHERE that compares a column of a table with constants.
-type condition struct {
+// Condition is an operand of AND in a WHERE that compares a column of a table with constants.
+type Condition struct {
 	column    string
 	constants []*syntax.Expr
 }
@@ -92,11 +93,11 @@ type condition struct {
 // mostCombinations is how many combinations of values a Need has at most.
 const mostCombinations = 1000
 
-// needOf returns the need of a place with some conditions.
-func needOf(s *Stream, conditions []condition) Need {
-	need, combinations := Need{Component: s.Component, Stream: s.Name}, 1
+// Of returns the need of a place with some conditions. isField reports whether a column is a field of the stream's tuples as they are.
+func Of(component, stream string, conditions []Condition, isField func(column string) bool) Need {
+	need, combinations := Need{Component: component, Stream: stream}, 1
 	for _, c := range conditions {
-		if !s.Fields.Contains(c.column) || c.column == s.Time || combinations*len(c.constants) > mostCombinations {
+		if !isField(c.column) || combinations*len(c.constants) > mostCombinations {
 			continue
 		}
 		if e, ok := equalOf(c); ok {
@@ -107,7 +108,7 @@ func needOf(s *Stream, conditions []condition) Need {
 }
 
 // equalOf returns false unless all constants are strings, or numbers, or booleans.
-func equalOf(c condition) (e Equal, ok bool) {
+func equalOf(c Condition) (e Equal, ok bool) {
 	e.Field = c.column
 	for _, constant := range c.constants {
 		v, with := constant.Value, withStrings
@@ -133,8 +134,8 @@ func equalOf(c condition) (e Equal, ok bool) {
 	return e, true
 }
 
-// noteConditions adds the comparisons with constants in a WHERE to the tables whose rows can be left out by them.
-func noteConditions(sel *syntax.Select, where map[*syntax.From][]condition) {
+// NoteConditions adds the comparisons with constants in a WHERE to the tables whose rows can be left out by them.
+func NoteConditions(sel *syntax.Select, where map[*syntax.From][]Condition) {
 	var visit func(e *syntax.Expr)
 	visit = func(e *syntax.Expr) {
 		if e == nil || e.Kind != syntax.Call {
@@ -160,7 +161,7 @@ func noteConditions(sel *syntax.Select, where map[*syntax.From][]condition) {
 			table = names[0].Text
 		}
 		for _, f := range filtered(sel.From, table, column) {
-			where[f] = append(where[f], condition{column, args[1:]})
+			where[f] = append(where[f], Condition{column, args[1:]})
 		}
 	}
 	visit(sel.Where)
@@ -196,50 +197,4 @@ func filtered(f *syntax.From, table, column string) []*syntax.From {
 		return nil
 	}
 	return []*syntax.From{f}
-}
-
-// eachSelect visits the SELECTs of a query and of its subqueries.
-func eachSelect(q *syntax.Query, visit func(*syntax.Select)) {
-	if q == nil {
-		return
-	}
-	for _, v := range q.With {
-		eachSelect(v.Query, visit)
-	}
-	for _, part := range q.Union {
-		eachSelect(part, visit)
-	}
-	sel := q.Select
-	if sel == nil {
-		return
-	}
-	visit(sel)
-	expressions := slices.Concat([]*syntax.Expr{sel.Where, sel.Having, sel.Qualify}, sel.Group)
-	for _, item := range sel.Items {
-		expressions = append(expressions, item.Expr)
-	}
-	eachFrom(sel.From, func(f *syntax.From) {
-		if eachSelect(f.Query, visit); f.Join != nil {
-			expressions = append(expressions, f.Join.On)
-		}
-	})
-	for _, e := range expressions {
-		e.Walk(func(e *syntax.Expr) bool { eachSelect(e.Query, visit); return true })
-	}
-}
-
-// eachFrom visits a FROM and its parts, but not those of subqueries.
-func eachFrom(f *syntax.From, visit func(*syntax.From)) {
-	if f == nil {
-		return
-	}
-	switch visit(f); {
-	case f.Join != nil:
-		eachFrom(f.Join.Left, visit)
-		eachFrom(f.Join.Right, visit)
-	case f.Function != nil:
-		eachFrom(f.Function.Table, visit)
-	case f.Match != nil:
-		eachFrom(f.Match.Table, visit)
-	}
 }
