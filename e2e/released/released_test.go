@@ -99,3 +99,23 @@ func TestNoPartReplacesAWindowOfARelease(t *testing.T) {
 		}
 	}
 }
+
+// TestComparisonsOfAReleaseContinue: the state of a condition on now() lacks its rows, so the run warns until a rebuild. The comparison with
+// the newest sale has its rows, and needs none.
+func TestComparisonsOfAReleaseContinue(t *testing.T) {
+	t.Parallel()
+	program, err := programtest.Gstorm()
+	dir := t.TempDir()
+	if err = errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/0.4-now"))); err != nil {
+		t.Fatal(err)
+	}
+	const totals = `import sqlite3; print(*sqlite3.connect("out.db").execute("SELECT r.total, n.total FROM recent r, newest n"))`
+	logged := strings.Join(linesOf(t, dir, "sh", "-c", `mv later.json sales-2.json && "$0" run recent.sql --state state 2>&1`, program), "")
+	if got := linesOf(t, dir, "python3", "-c", totals)[0]; got != "(4123, 4003)\n" || !strings.Contains(logged, "--rebuild") {
+		t.Errorf("the totals are %q after:\n%s", got, logged)
+	}
+	logged = strings.Join(linesOf(t, dir, "sh", "-c", `"$0" run recent.sql --state state --rebuild recent && "$0" run recent.sql --state state 2>&1`, program), "")
+	if got := linesOf(t, dir, "python3", "-c", totals)[0]; !strings.HasSuffix(got, "23, 4003)\n") || strings.Contains(logged, "--rebuild") {
+		t.Errorf("after the rebuild, the totals are %q:\n%s", got, logged)
+	}
+}

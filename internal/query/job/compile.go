@@ -224,12 +224,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 	for _, at := range slices.Compact(p.LostOrders) {
 		c.warn(at, "this ORDER BY chooses the rows of a subquery, and the outer query gets them in any order", "repeat it in the outer query, its aggregate or its OVER")
 	}
-	if keepsTable := s.View != nil || s.Insert != nil && p.Key != nil; keepsTable || p.Updating {
-		for _, at := range slices.Compact(slices.Sorted(slices.Values(p.AtArrival))) {
-			c.warn(at, "this condition reads the time once for each row, so no row leaves the result as time passes",
-				"write PROCTIME() if that is meant; rows expire before an aggregate without a window, or after the window")
-		}
-	}
+	c.warnOfStamps(s, p)
 	result := Result{Plan: p, Analyzed: s.Analyze, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: hasBoundedInput(p)}
 	switch {
 	case s.Insert != nil:

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 )
 
 // A release has read now() once for each row, so its state lacks the rows that would have to expire. Such state keeps that plan until it
@@ -23,6 +24,26 @@ func planAtArrival(statements []string, p *planner.Plan) *planner.Plan {
 		return nil
 	}
 	return released
+}
+
+// warnOfStamps names the places at which a statement that keeps a table reads the time only once for each row.
+func (c *compiler) warnOfStamps(s *syntax.Statement, p *planner.Plan) {
+	keepsTable := s.View != nil || s.Insert != nil && p.Key != nil
+	if !keepsTable && !p.Updating {
+		return
+	}
+	for _, at := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.AtArrival, p.Stamps)))) {
+		const stays = "this reads the time once for each row, so the result does not change as time passes"
+		switch {
+		case !p.Updating && !slices.Contains(p.AtArrival, at): // a column such as loaded_at
+		case !p.Updating:
+			c.warn(at, stays, "write PROCTIME() if that is meant; to let the rows expire, group them by their key and select an aggregate such as count(*)")
+		case slices.Contains(p.AtArrival, at):
+			c.warn(at, stays, "write PROCTIME() if that is meant; rows expire before an aggregate without a window, or after the window")
+		default:
+			c.warn(at, stays, "write PROCTIME() if that is meant, or (SELECT now()) for the current time")
+		}
+	}
 }
 
 // warnOfArrival is called after the restore.

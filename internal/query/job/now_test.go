@@ -47,6 +47,17 @@ var byClock = []string{
 	"SELECT k FROM changing x WHERE NOT EXISTS (SELECT 1 FROM a WHERE a.k = x.k AND a.ts > now() - INTERVAL '1 day')",
 	"SELECT k, (SELECT count(*) FROM a WHERE a.k = x.k AND a.ts > current_date) FROM changing x",
 	"SELECT id FROM a WHERE ts > now() - INTERVAL '2 days' ORDER BY v DESC, id LIMIT 3",
+	"SELECT k, count(*) FROM (SELECT k, current_date - ts::date AS ago FROM a) WHERE ago <= 2 GROUP BY k",
+	"SELECT k, min(current_date - ts::date), count(*) FILTER (WHERE ts < now()) FROM a GROUP BY k",
+	"SELECT current_date - ts::date, count(*) FROM a WHERE ts > now() - INTERVAL '3 days' GROUP BY 1",
+	"SELECT k, current_date - max(ts)::date, now() FROM a GROUP BY k",
+	"SELECT k, rank() OVER (ORDER BY now() - ts), sum(current_date - ts::date) OVER () FROM changing",
+	"SELECT k FROM changing ORDER BY abs(current_date - ts::date), k LIMIT 1",
+	"SELECT d::date, count(id) FROM generate_series(current_date - 2, current_date, INTERVAL '1 day') g(d) LEFT JOIN a ON ts::date = d::date GROUP BY 1",
+	"SELECT d, count(id) FROM (SELECT generate_series(current_date - 2, current_date, INTERVAL '1 day')::date AS d) LEFT JOIN a ON ts::date = d GROUP BY 1",
+	"SELECT d, count(id) FROM (SELECT current_date - i::int AS d FROM generate_series(0, 2) g(i)) LEFT JOIN a ON ts::date = d GROUP BY 1",
+	"SELECT d::date, count(*) FROM a, generate_series(ts::date, current_date, INTERVAL '1 day') g(d) GROUP BY 1",
+	"SELECT p, count(*) FROM a JOIN (VALUES (1, now() - INTERVAL '1 day'), (3, now() - INTERVAL '3 days')) t(p, s) ON ts >= s GROUP BY 1",
 }
 
 // at returns a query with a time in place of the clock.

@@ -247,7 +247,8 @@ func (p *planner) unnest(left *relation, s *source, on []*term) *relation {
 	if !expands(s, on) {
 		syntax.Fail(s.At, "UNNEST is joined by a comma, CROSS JOIN, or LEFT JOIN ... ON TRUE; other joins are not supported")
 	}
-	left, terms := p.prepare(left, []*term{of.unnest})
+	terms := []*term{of.unnest}
+	left, terms = p.prepare(p.decideByClock(left, terms), terms)
 	collection, fields, width := p.evaluate(terms[0], left), of.unnest.shape.Type.Inner().Fields, len(of.columns)
 	r := left.then(&operator.Expand{More: func(row value.Row) []value.Row {
 		rows := elements(collection(row), fields)

@@ -13,16 +13,21 @@ import (
 // A condition that reads now() has to be decided again as time passes. So it becomes a join with operator.CurrentTime, and rows enter and
 // leave the result. That makes them update, which a release did not. Therefore a condition on rows that only append follows the clock
 // only if the result updates anyway, and all operators by time stay what they are. Otherwise it reads the clock once, as PROCTIME() always does.
+//
+// Values follow the clock in the same way, except where a release has given them a meaning of their own: on rows that only append,
+// now() is a stamp, and now() - ts a delay.
 
 // planned returns the plan that build makes, with conditions that follow the clock where they can.
 func planned(catalog *Catalog, build func(*planner)) (*Plan, error) {
 	p := newPlanner(catalog)
 	err := syntax.Catch(func() { build(p) })
-	if err != nil || p.AtArrival == nil || catalog.AtArrival || !p.Updating {
+	if err != nil || catalog.AtArrival || !p.Updating {
 		return p.Plan, err
 	}
 	if p.final && !slices.ContainsFunc(p.Stages, (*Stage).endless) { // the time of its short run will do
-		p.AtArrival = nil
+		p.AtArrival, p.Stamps = nil, nil
+	}
+	if p.AtArrival == nil {
 		return p.Plan, nil
 	}
 	expiring := newPlanner(catalog)
@@ -113,8 +118,8 @@ func (p *planner) joinClock(r *relation, terms []*term, filters bool) *relation 
 	}
 	next.node = p.joinNode(step, "Join", r, clock, on)
 	next.node.Optional = true
-	if !slices.ContainsFunc(on, func(t *term) bool { return p.floorOf(t, r, clock) != nil }) {
-		p.Unbounded = append(p.Unbounded, syntax.Name{At: parts[0].at, Text: "all rows are kept for a condition on the current time, unless it is like ts > now() - INTERVAL '7 days'"})
+	if !isOneRow(r) && !slices.ContainsFunc(on, func(t *term) bool { return p.floorOf(t, r, clock) != nil }) {
+		p.Unbounded = append(p.Unbounded, syntax.Name{At: parts[0].at, Text: "all rows are kept to follow the current time, except by a condition like ts > now() - INTERVAL '7 days'"})
 	}
 	return &next
 }
@@ -125,12 +130,34 @@ func (p *planner) filterByClock(r *relation, conditions []*term) *relation {
 	return next
 }
 
-// clockColumns returns a relation with a column for each condition in terms that follows the clock, and these by the keys of the conditions.
-// Without any, it returns r and nil.
-func (p *planner) clockColumns(r *relation, terms []*term) (*relation, map[string]*term) {
-	conditions := collect(terms, func(t *term) bool {
-		return t.shape.Type.Kind == value.Boolean && readsNow(t) && isScalar(t) && t.within(r.layout)
+// isOneRow reports whether a relation is that of a SELECT without FROM.
+func isOneRow(r *relation) bool {
+	_, isConstant := r.node.Operator.(*operator.Values)
+	return isConstant && len(r.layout) == 0
+}
+
+// readsOnlyDays reports whether a term reads the clock only as a date, or truncated.
+func readsOnlyDays(t *term) bool {
+	isDay := t.within(nil) && (t.shape.Type.Kind == value.DateKind || t.op == "DATE_TRUNC")
+	return isDay || !isNow(t) && !slices.ContainsFunc(t.args, func(arg *term) bool { return !readsOnlyDays(arg) })
+}
+
+// clockTerms returns the parts of terms that can follow the clock: the conditions, or without any the values.
+func clockTerms(r *relation, terms []*term) []*term {
+	isCandidate := func(t *term) bool { return readsNow(t) && isScalar(t) && t.within(r.layout) }
+	if conditions := collect(terms, func(t *term) bool { return t.shape.Type.Kind == value.Boolean && isCandidate(t) }); conditions != nil {
+		return conditions
+	}
+	return collect(terms, func(t *term) bool {
+		isAge := !t.within(nil) && readsOnlyDays(t)
+		return (r.updating || isOneRow(r) || isAge) && isCandidate(t)
 	})
+}
+
+// clockColumns returns a relation with a column for each of the clockTerms if they follow the clock, and these by the keys of the terms.
+// Otherwise it returns r and nil.
+func (p *planner) clockColumns(r *relation, terms []*term) (*relation, map[string]*term) {
+	conditions := clockTerms(r, terms)
 	if !p.followsClock(r, conditions) {
 		return r, nil
 	}
@@ -147,19 +174,31 @@ func (p *planner) clockColumns(r *relation, terms []*term) (*relation, map[strin
 // decideByClock is clockColumns, and changes terms so that they read the columns.
 func (p *planner) decideByClock(r *relation, terms []*term) *relation {
 	r, by := p.clockColumns(r, terms)
-	if by != nil {
-		p.substituteAll(terms, by)
+	if by == nil {
+		return r
 	}
-	return r
+	p.substituteAll(terms, by)
+	return p.decideByClock(r, terms)
 }
 
 // selectByClock is decideByClock for the items of SELECT. Without FROM, they are parameters of the enclosing query, so all follow the clock.
 func (p *planner) selectByClock(r *relation, items []*term) *relation {
-	_, isConstant := r.node.Operator.(*operator.Values)
-	if isConstant && len(r.layout) == 0 && p.followsClock(r, items) {
+	if isOneRow(r) && p.followsClock(r, items) {
 		return p.currentTime(items)
 	}
 	return p.decideByClock(r, items)
+}
+
+// valuesByClock plans VALUES that read no rows. If they follow the clock, it plans them as a union of SELECTs.
+func (p *planner) valuesByClock(q *syntax.Query, outer *scope) *block {
+	earlier := len(p.Stamps)
+	r := p.values(q.At, q.Values)
+	if stamps := p.Stamps[earlier:]; len(stamps) > 0 && p.expires {
+		p.Stamps = p.Stamps[:earlier]
+		return p.setOperation(q, outer)
+	}
+	p.AtArrival = append(p.AtArrival, p.Stamps[earlier:]...)
+	return p.ordered(q, r)
 }
 
 // clockInJoin returns the sides and conditions of an outer or semi join, with columns in place of now().

@@ -75,6 +75,8 @@ type Plan struct {
 	FollowsClock bool
 	// AtArrival has the offset of each condition that reads now() only when a row arrives.
 	AtArrival []int
+	// Stamps has the offset of each now() that is read when a row arrives, in a condition or in a value.
+	Stamps []int
 	// ReadsClock is set if an expression has the current time.
 	ReadsClock bool
 	// UsesClock is set if the result depends on such an expression.
@@ -437,7 +439,8 @@ func (p *planner) ttl(at int, keeps string) *operator.TTL {
 		return nil
 	}
 	p.Ticks = true
-	return &operator.TTL{Micros: p.catalog.TTL, Ends: p.Store.NewTable(), Due: p.Store.NewTable()}
+	// p.Lateness is set once an operator before this one may correct its results, which has to find their state.
+	return &operator.TTL{Micros: p.catalog.TTL + p.Lateness, Ends: p.Store.NewTable(), Due: p.Store.NewTable()}
 }
 
 // next returns a new number for a column or term.

@@ -41,7 +41,7 @@ func (p *planner) bindQuery(q *syntax.Query, outer *scope, use usage, kept limit
 	}
 	switch {
 	case q.Values != nil && !slices.ContainsFunc(slices.Concat(q.Values...), readsRows):
-		return p.ordered(q, p.values(q.At, q.Values))
+		return p.valuesByClock(q, outer)
 	case q.Select == nil:
 		return p.setOperation(q, outer)
 	case q.With != nil, !p.filtersOnly(q.Select), use == asCondition && q.Limit != nil, use == asLateral && q.Select.Distinct:

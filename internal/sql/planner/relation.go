@@ -341,7 +341,7 @@ func divide(terms []*term, first func(*term) bool) (yes, no []*term) {
 // external reports whether a term needs an operator of its own.
 func external(t *term) bool { return t.function != nil || t.subquery != nil }
 
-// prepare is prepareExternal, and also adds a column for each condition on the current time if the rows update.
+// prepare is prepareExternal, and also adds a column for each term with the current time if the rows update.
 func (p *planner) prepare(r *relation, terms []*term) (*relation, []*term) {
 	if r, terms = p.prepareExternal(r, terms); r.updating {
 		r = p.decideByClock(r, terms)

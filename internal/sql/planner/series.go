@@ -50,7 +50,8 @@ func (p *planner) expandSets(f *partitioned, terms []*term) (columns map[string]
 			columns = map[string]*column{}
 			refuseConditionalSets(terms)
 		}
-		r, arrays := p.prepare(f.relation, p.guarded(f.present, mapped(sets, func(t *term) *term { return t.args[0] })...))
+		arrays := p.guarded(f.present, mapped(sets, func(t *term) *term { return t.args[0] })...)
+		r, arrays := p.prepare(p.decideByClock(f.relation, arrays), arrays)
 		var funcs []eval.Func
 		for _, array := range arrays {
 			funcs = append(funcs, p.evaluate(array, r))

@@ -218,7 +218,9 @@ func (p *planner) subexpression(t *term, r *relation, uses map[string]int, commo
 		}
 		return eval.Column(index, t.column.typ)
 	case t.volatile && r.updating:
-		syntax.Fail(t.at, "%s is not supported on rows that update, because their retractions would get another time: now() and current_date can only be in a condition there", t.text)
+		syntax.Fail(t.at, "%s is not supported on rows that update, because their retractions would get another time: write now() for the current time", t.text)
+	case isNow(t):
+		p.Stamps = append(p.Stamps, t.at)
 	case t.aggregate != nil && t.aggregate.over != nil:
 		syntax.Fail(t.at, "OVER is only allowed in SELECT and QUALIFY: filter by it in an outer query")
 	case t.aggregate != nil:
