@@ -151,12 +151,15 @@ func (g *gate) release() (more bool, err error) {
 		return false, nil
 	}
 	more = g.stale.take(portion, func(key string, _ []byte) {
-		if g.rows.get(key) == nil {
-			g.obsolete = append(g.obsolete, key)
+		if g.rows.get(key) != nil {
+			return
+		}
+		if g.obsolete = append(g.obsolete, key); g.exit.Copies {
+			err = cmp.Or(err, g.sendObsolete(key))
 		}
 	})
-	if more {
-		return true, nil
+	if more || err != nil {
+		return more, err
 	}
 	if len(g.obsolete) > 0 { // a later row with such a key must come in a later checkpoint
 		g.Env.Checkpoints.Request()
@@ -169,6 +172,14 @@ func (g *gate) release() (more bool, err error) {
 	})
 	g.open.Store(!more)
 	return more, err
+}
+
+func (g *gate) sendObsolete(key string) error {
+	record, err := appendRecord(nil, &gstorm.Tuple{Source: g.source, Values: history.ObsoleteRow(key, len(g.source.Fields))}, &acker.Lineage{})
+	if err == nil {
+		_, err = g.send(record, 0)
+	}
+	return err
 }
 
 // deleteObsolete adds the deletions of a view's rows to a checkpoint. A view only has its rows there.

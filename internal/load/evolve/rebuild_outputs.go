@@ -107,7 +107,7 @@ func (r *rebuilding) exitOf(e plan.Edge) plan.Exit {
 	}
 	switch alone := len(to.of.Inputs) == 1 && !r.sharesTarget(to); {
 	case to.Kind == viewKind:
-		exit.Key, exit.View = to.Key, alone
+		exit.Key, exit.View, exit.Copies = to.Key, alone, options["path"] != nil
 	case to.Builtin && options["upsert"] != nil:
 		exit.Key, exit.Prunes = names(options["upsert"]), alone
 	case to.Builtin && tombstone != "":

@@ -92,6 +92,7 @@ type Exit struct {
 	Deletes string `json:"deletes,omitempty"`
 	Prunes  bool   `json:"prunes,omitempty"` // nothing else writes to the sink, so its other keys are obsolete
 	View    bool   `json:"view,omitempty"`   // the sink is a materialized view, whose keys the gate has under StaleKey
+	Copies  bool   `json:"copies,omitempty"` // that view has its rows also outside of checkpoints, and gets a history.ObsoleteRow for each deleted one
 }
 
 // StaleKey returns the key under which a gate stores that a view has a row of the former version.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/query/tablefile"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
@@ -16,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // A file can't replace one row. So a table in a file is a materialized view that writes all its rows. The file follows from the state, and
@@ -114,6 +116,13 @@ func (v *fileView) Open(ctx context.Context, task *gstorm.TaskContext) error {
 
 // Execute implements gstorm.Bolt.
 func (v *fileView) Execute(_ context.Context, t *gstorm.Tuple, _ *gstorm.Collector) error {
+	values, err := t.Decode()
+	if err != nil {
+		return err
+	}
+	if key, is := history.ObsoleteKey(packed.PortableValues(values[:1])); is { // the rebuild deletes it from the state
+		return v.put(key, nil)
+	}
 	key, row, err := v.changeOf(t)
 	if err == nil && row != nil {
 		err = badtuple.Mark(v.file.Check(&gstorm.Tuple{Source: &v.source, JSON: row}))
