@@ -83,6 +83,7 @@ func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, er
 		w.warn(t)
 	}
 	described := &sinkcore.Table{ID: t.String(), Key: t.unique[primary], Details: t, Has: func(name string) bool { return t.column(name) != nil }}
+	described.IsDate = func(name string) bool { return t.column(name) != nil && t.column(name).kind == asDate }
 	if w.values.Bool("changes") {
 		described.Cascades, err = w.cascades(ctx, t.tableName)
 	}

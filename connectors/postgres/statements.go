@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jackc/pgx/v5/pgtype"
+
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
@@ -42,6 +44,7 @@ func (w *writer) Describe(ctx context.Context, name string) (*sinkcore.Table, er
 		return nil, err
 	}
 	t := &sinkcore.Table{ID: name, Details: details, Has: func(column string) bool { return details.columns[column].dataType != nil }}
+	t.IsDate = func(column string) bool { return t.Has(column) && details.columns[column].oid == pgtype.DateOID }
 	types := dataTypes{}
 	for _, row := range rows {
 		c := sinkColumn{declared: string(row[6]), generated: string(row[3]) == "t", required: string(row[4]) == "t"}

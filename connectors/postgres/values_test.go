@@ -65,3 +65,23 @@ func TestPruneComparesKeysAsTheTableDoes(t *testing.T) {
 		{"timestamp(0)", `"2026-03-02T10:00:00+02:00"`, `"2026-03-02T08:00:00.1Z"`, `"2026-03-02T10:00:00Z"`},
 	}...)
 }
+
+func TestATimeInAKeyHasOneSpellingOrItsOwnDate(t *testing.T) {
+	conn, s := server(t)
+	for column, want := range map[string]string{"date": "2026-03-02", "text": "2026-03-01T23:00:00Z"} {
+		table := "keyed_by_" + column
+		run(t, conn, "CREATE TABLE "+table+" (at "+column+" PRIMARY KEY)")
+		sink := connectortest.NewBolt(t, boltDefinition(), map[string]any{"url": at(s.Address), "table": table, "upsert": "at"})
+		task := connectortest.Task(t, 0, 1)
+		task.Sources = []gstorm.Source{{Fields: gstorm.Fields{"at"}, Types: gstorm.Types{"at": "TIMESTAMP"}}}
+		if err := sink.(gstorm.Opener).Open(t.Context(), task); err != nil {
+			t.Fatal(err)
+		}
+		tuple := &gstorm.Tuple{Source: &gstorm.Source{Fields: gstorm.Fields{"at"}}, JSON: []byte(`["2026-03-02T00:00:00+01:00"]`)}
+		err := sink.(gstorm.BatchBolt).ExecuteBatch(t.Context(), []*gstorm.Tuple{tuple}, nil)
+		connectortest.Close(t, sink)
+		if rows := run(t, conn, "SELECT at::text FROM "+table); err != nil || len(rows) != 1 || string(rows[0][0]) != want {
+			t.Errorf("a key of the type %s is %s, want %s: %v", column, rows, want, err)
+		}
+	}
+}

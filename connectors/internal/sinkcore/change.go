@@ -3,9 +3,13 @@ package sinkcore
 import (
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/convert"
 )
 
 // Table is what a driver has read of a table of its target.
@@ -14,11 +18,14 @@ type Table struct {
 	Key []string // its primary key; the option upsert replaces that. Empty in a Change: rows are appended
 	// Has reports whether there is a column; nil: the table takes all.
 	Has func(column string) bool
+	// IsDate reports whether a column holds dates; nil: none is known to.
+	IsDate func(column string) bool
 	// Cascades are the IDs of the tables whose rows a delete or key change in this one can change, also indirectly.
 	Cascades []string
 	// Details is for the driver.
 	Details any
 
+	times   []string       // the fields of the option upsert that have the type TIMESTAMP
 	related bool           // its sink writes other tables too
 	options catalog.Values // for broker.ReadRow
 	checked []string       // the last columns that it was found to have
@@ -33,6 +40,25 @@ type Change struct {
 	InOrder bool
 
 	keys []string // see rowKeys; nil: not computed yet
+}
+
+// readRow sets the row from a tuple. Typed times in its key are in UTC, so that equal ones have one spelling, unless their column holds dates.
+func (c *Change) readRow(options catalog.Values, t *gstorm.Tuple) (err error) {
+	if c.Row, err = broker.ReadRow(options, t); err != nil {
+		return err
+	}
+	for _, name := range c.Table.times {
+		at := slices.Index(c.Columns, name)
+		if at < 0 || c.Table.IsDate != nil && c.Table.IsDate(name) {
+			continue
+		}
+		if text, _ := c.Values[at].(string); !strings.HasSuffix(text, "Z") {
+			if instant, ok := convert.Instant(text); ok {
+				c.Values[at] = instant.UTC().Format(time.RFC3339Nano)
+			}
+		}
+	}
+	return nil
 }
 
 // Removes reports whether the change is a delete or a truncate, so its columns are not written.

@@ -13,6 +13,8 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/sinkorder"
+	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
@@ -39,6 +41,7 @@ type Changes struct {
 	several      bool
 	describe     Describe
 	log          *slog.Logger
+	times        []string // see Table
 	warnedOfNull bool
 	warned       bool
 	tables       map[string]*Table
@@ -68,8 +71,8 @@ func (s *Changes) RowOf(t *gstorm.Tuple) (key string, columns []string) {
 	if err != nil || !s.values.Has("upsert") {
 		return "", nil
 	}
-	c := Change{Table: &Table{ID: name, Key: s.values.Texts("upsert")}}
-	if c.Row, err = broker.ReadRow(s.values, t); err != nil || c.Moves() || len(c.rowKeys()) != 1 {
+	c := Change{Table: &Table{ID: name, Key: s.values.Texts("upsert"), times: s.times}}
+	if err = c.readRow(s.values, t); err != nil || c.Moves() || len(c.rowKeys()) != 1 {
 		return "", nil
 	}
 	if c.Removes() {
@@ -83,13 +86,23 @@ func (s *Changes) Connected(ctx context.Context, task *gstorm.TaskContext) error
 	if s.log == nil {
 		broker.WarnOfOrder(s.values, task)
 	}
-	s.log = task.Logger
-	clear(s.tables)
+	s.useTask(task)
 	if s.several {
 		return nil
 	}
 	_, err := s.table(ctx, s.name)
 	return err
+}
+
+// useTask takes the log and the types of a task, and forgets the tables.
+func (s *Changes) useTask(task *gstorm.TaskContext) {
+	s.log, s.times = task.Logger, nil
+	for _, name := range s.values.Texts("upsert") {
+		if slices.ContainsFunc(task.Sources, func(in gstorm.Source) bool { return typed.Of(in.Types, name).Kind == value.TimestampKind }) {
+			s.times = append(s.times, name)
+		}
+	}
+	clear(s.tables)
 }
 
 func (s *Changes) table(ctx context.Context, name string) (*Table, error) {
@@ -112,7 +125,7 @@ func (s *Changes) table(ctx context.Context, name string) (*Table, error) {
 		s.warnOfCascades(t)
 		t.Cascades = slices.DeleteFunc(t.Cascades, func(id string) bool { return id != t.ID })
 	}
-	t.related = s.several
+	t.related, t.times = s.several, s.times
 	t.options = maps.Clone(s.values)
 	t.options["upsert"] = t.Key
 	s.tables[name] = t
@@ -226,7 +239,7 @@ func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*
 			if c.Table, err = s.table(ctx, name); err != nil {
 				return nil, nil, err
 			}
-			c.Row, invalid = broker.ReadRow(c.Table.options, t)
+			invalid = c.readRow(c.Table.options, t)
 		}
 		if invalid != nil {
 			failed[i] = badtuple.Mark(invalid)

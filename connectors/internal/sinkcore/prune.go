@@ -62,8 +62,7 @@ func (s *databaseSink) prune(ctx context.Context, task *gstorm.TaskContext, keep
 	if err != nil || !exists {
 		return 0, err
 	}
-	changes.log = task.Logger
-	clear(changes.tables)
+	changes.useTask(task)
 	table, err := changes.table(ctx, changes.name)
 	if err != nil {
 		return 0, err
@@ -101,9 +100,8 @@ func fill(ctx context.Context, set KeySet, table *Table, tuples iter.Seq2[*gstor
 
 // writtenKey returns the key of the row that a tuple upserts, in memory of its own; nil: there is none.
 func writtenKey(table *Table, t *gstorm.Tuple) []any {
-	row, err := broker.ReadRow(table.options, t)
-	change := Change{Row: row, Table: table}
-	if err != nil || change.Removes() {
+	change := Change{Table: table}
+	if err := change.readRow(table.options, t); err != nil || change.Removes() {
 		return nil // the sink reports an invalid tuple when it gets it
 	}
 	key := change.NewKey()

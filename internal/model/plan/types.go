@@ -103,6 +103,10 @@ func (c *Component) Converter(source *gstorm.Source) *typed.Converter {
 	if converter != nil && in.TimeFormat != nil {
 		converter.ReadTimesBy(in.TimeField, in.TimeFormat)
 	}
+	knowsDateColumns := c.isOneOf("postgres", "mysql") && c.Implementation.Options["changes"] != true
+	if converter != nil && knowsDateColumns { // the midnight of a local day is on another date in UTC
+		converter.KeepOffsets()
+	}
 	return converter
 }
 

@@ -16,6 +16,8 @@ type Form struct {
 	Builtin bool
 	// Key gives equal values the same spelling: times are in UTC, and decimals have no trailing zeros.
 	Key bool
+	// KeepsOffset exempts times from Key.
+	KeepsOffset bool
 }
 
 // Convert returns a value of a tuple in the canonical form of a type. Unlike a CAST it loses nothing but the digits beyond a scale: 1.5 is no
@@ -107,6 +109,8 @@ func toInteger(v any, to *value.Type) any {
 	return n
 }
 
+func (f Form) inUTC() bool { return f.Key && !f.KeepsOffset }
+
 // trims reports whether decimals lose their trailing zeros. As numbers, those of one scale are equal keys anyway.
 func (f Form) trims(to *value.Type) bool { return f.Key && (to.Precision == 0 || !f.Builtin) }
 
@@ -170,7 +174,7 @@ func (f Form) toTimestamp(v any, to *value.Type) any {
 	}
 	t := value.Cast(value.DateOrEpoch(value.Import(v)), to).(value.Timestamp)
 	local := localTime(t, v)
-	if f.Key || local.Year() < 1 || local.Year() > 9999 {
+	if f.inUTC() || local.Year() < 1 || local.Year() > 9999 {
 		local = local.UTC()
 	}
 	return local.Format(time.RFC3339Nano)

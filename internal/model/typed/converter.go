@@ -50,6 +50,13 @@ func (c *Converter) ReadTimesBy(name string, format *eventtime.Format) {
 	}
 }
 
+// KeepOffsets leaves the times in keys their UTC offsets, except in the result of OfKeys. It is called before the converter is used.
+func (c *Converter) KeepOffsets() {
+	for i := range c.fields {
+		c.fields[i].form.KeepsOffset = true
+	}
+}
+
 // Tuple converts a tuple. The memory of its values is not changed, because other tasks share it, and untyped values keep their bytes. After
 // an error, which is an *Error unless the tuple is damaged, the tuple has the values that it had.
 func (c *Converter) Tuple(t *gstorm.Tuple) error {
@@ -225,6 +232,9 @@ func (c *Converter) OfKeys() *Converter {
 	keys := slices.DeleteFunc(slices.Clone(c.fields), func(f field) bool { return !f.form.Key })
 	if len(keys) == 0 {
 		return nil
+	}
+	for i := range keys {
+		keys[i].form.KeepsOffset = false
 	}
 	return &Converter{keys}
 }

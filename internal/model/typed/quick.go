@@ -113,7 +113,7 @@ func quickTimestamp(text string, to *value.Type, form Form) (seconds, fraction, 
 		zone = "Z"
 	}
 	fraction = strings.TrimSuffix(strings.TrimRight(fraction[:min(len(fraction), mostDigits)], "0"), ".")
-	return text[:end], fraction, zone, zone == "Z" || !form.Key
+	return text[:end], fraction, zone, zone == "Z" || !form.inUTC()
 }
 
 // The second day of the year 1 and the last one of 9999, in seconds since 1970. Between them a time is valid with any offset.
