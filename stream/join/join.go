@@ -32,7 +32,7 @@ type Row struct {
 	Values []any
 
 	side   int
-	delay  int64  // of a late row of a table: how long after At it takes effect
+	delay  int64  // of a late row in a join with tables: how long after At it takes effect
 	number uint64 // in the order in which rows came
 	order  int    // among the rows of the same time; tables come first
 	group  *group
@@ -67,6 +67,7 @@ type Join struct {
 	reached int64  // rows older than this are taken
 	number  uint64
 	loaded  []*Row // with the saved state, and not yet at their places
+	looksUp bool   // all tables are lookup tables, which have no versions that a late row could have missed
 	saving  bool
 	changed []*Row // since the last save
 	result  []*Row // scratch
@@ -104,7 +105,10 @@ func (j *Join) AddMarked(side int, key string, at, watermark int64, values []any
 	j.settle()
 	due := max(at, watermark)
 	if at < max(watermark, j.reached) && !j.isTable(side) {
-		return false
+		if !j.looksUp {
+			return false
+		}
+		due, watermark = max(due, j.reached), at // it waits for the next watermark, because the tables may still be loading
 	}
 	j.number++
 	j.stored[side]++

@@ -46,6 +46,7 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 		t.Env.Watermarks.AddBolt(t.Reporter, b.time.tracker, b.time.tell)
 		if windows, has := bolt.(late.Bolt); has {
 			windows.SetLateness(t.Env.Watermarks.AddPolicy(t.Reporter, t.Env.Checkpoints != nil))
+			warnOfPartialWindows(t)
 		}
 	}
 	if t.Component.ToldCalls() {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -16,9 +17,12 @@ import (
 	"github.com/gstorm/gstorm/host/internal/report"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/internal/tree"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
 // collectEvery is after how many new results the ended trees are collected.
@@ -315,4 +319,16 @@ func (b *timeBolt) abort(ctx context.Context) {
 	b.advanceToEnd(ctx)
 	b.collect()
 	b.AbortResults(b.tracker.Unsettled()+b.again.Len(), task.AbortedResults)
+}
+
+// warnOfPartialWindows warns if a restart would overwrite the rows of a table, because no checkpoint has the input so far.
+func warnOfPartialWindows(t *task.Task) {
+	readsOnce := func(c plan.Component) bool {
+		startsOver := c.Has(trait.Files) || c.Has(trait.Loads) && !c.Has(trait.Grouped)
+		return c.HasEventTime() && c.Implementation.Type == gstorm.BuiltinImplementation && !startsOver
+	}
+	writesTable := t.Component.Revision() != rowkind.Never || t.Component.IsGuarded()
+	if t.Env.Checkpoints == nil && writesTable && slices.ContainsFunc(t.Env.Plan.Components, readsOnce) {
+		t.WarnOnce(t.Component.ID+" partial", 0, "the run has no checkpoints, so after a restart the rest of an open window replaces its row in the table: run it with --state")
+	}
 }

@@ -53,6 +53,9 @@ func (l *Tuples) Open(task *gstorm.TaskContext) {
 	l.observed, l.metrics = len(task.Subscribers[Stream]) > 0, task.Metrics
 }
 
+// IsRead reports whether a bolt subscribes to Stream. It is called after Open.
+func (l *Tuples) IsRead() bool { return l.observed }
+
 // Add emits a late tuple, or reports it as lost if nobody subscribes to the stream. by is how late it is. values returns the values for
 // the stream.
 func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]any, error)) error {
@@ -61,7 +64,7 @@ func (l *Tuples) Add(out *gstorm.Collector, by time.Duration, values func() ([]a
 		l.metrics.Set("late", l.n)
 	}
 	if isSplit := by <= 0 && l.Floor != nil && l.Floor.Guards; isSplit && !l.observed {
-		refusal := Refusal(l.Option)
+		refusal := Refusal()
 		refusal.values = &values
 		out.Lost(refusal)
 		return nil
@@ -87,11 +90,11 @@ type Error struct {
 	values                      *func() ([]any, error) // a pointer, so that errors can be compared
 }
 
-// Refusal returns the error about a row that Policy.Guards refuses. option is Tuples.Option.
-func Refusal(option string) *Error {
+// Refusal returns the error about a row that Policy.Guards refuses.
+func Refusal() *Error {
 	return &Error{
 		came: "a row came", after: "the end of an earlier run's input had closed its window, whose result a partial one would overwrite",
-		advice: "run the job with --catch-up, the first time also with --rebuild and --write", option: option,
+		advice: "run the job with --catch-up, the first time also with --rebuild and --write",
 	}
 }
 

@@ -26,7 +26,7 @@ func (l lateness) Limit() int              { return l.Policy.Limit }
 func (l lateness) Evict(end int64)         { l.Policy.Evict(-millis(-end)) }
 func (l lateness) Splits(start int64) bool { return l.Policy.Splits(millis(start)) }
 func (l lateness) Guards() bool            { return l.Policy.Guards }
-func (l lateness) Refusal() string         { return late.Refusal(lateOption).Cause() }
+func (l lateness) Refusal() string         { return late.Refusal().Cause() }
 func (l lateness) WarnOfSplitWindow()      { l.WarnOfSplit(late.SplitWindow) }
 func (l lateness) WarnOfSplitJoin()        { l.WarnOfSplit(late.SplitJoin) }
 
