@@ -62,6 +62,8 @@ var (
 type flowState struct {
 	edges  []flowEdge
 	window map[string]any
+	// formerKey has the fields of a group_by after which only steps have come that keep all fields.
+	formerKey Fields
 }
 
 // flowEdge is the tuples of a node, and how the next node gets them. Without a grouping both can be in the same bolt.
@@ -152,9 +154,9 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 	}
 	switch s.Op {
 	case "group_by", "shuffle", "global", "broadcast":
-		return flowState{f.grouped(stepGroupings[s.Op], s.Fields), f.window}
+		return flowState{edges: f.grouped(stepGroupings[s.Op], s.Fields), window: f.window}
 	case "window":
-		return flowState{f.edges, windowOptions(s.Options)}
+		return flowState{edges: f.edges, window: windowOptions(s.Options), formerKey: f.formerKey}
 	case "late":
 		return p.late(s, f)
 	case "parallelism":
@@ -193,7 +195,26 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 		}
 	}
 	p.nodes = append(p.nodes, n)
-	return flowState{edges: []flowEdge{{node: n}}}
+	return flowState{edges: []flowEdge{{node: n}}, formerKey: p.keyAfter(n, f)}
+}
+
+// keyAfter returns flowState.formerKey after a node that gets f. It warns of an aggregate that was probably meant to have that key.
+func (p *flowPlanner) keyAfter(n *flowNode, f flowState) Fields {
+	switch n.Op {
+	case "filter", "peek", "each":
+		if f.formerKey == nil && f.edges[0].grouping == FieldsGrouping {
+			return f.edges[0].fields
+		}
+		return f.formerKey
+	case "count", "sum", "aggregate", "persistent_aggregate":
+		if f.formerKey != nil {
+			p.t.Problems = append(p.t.Problems, Problem{
+				Severity: Warning, At: n.At, Hint: "repeat group_by before it, or write global if that is meant",
+				Message: fmt.Sprintf("%s has one result for all tuples, because the group_by of %s only applies to the step that follows it", n.Op, strings.Join(f.formerKey, ", ")),
+			})
+		}
+	}
+	return nil
 }
 
 // describe sets what a node does with the tuples of f.

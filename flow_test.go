@@ -127,6 +127,7 @@ func TestMistakesInFlows(t *testing.T) {
 		"map needs the names of its fields":                       func(b *gstorm.Builder) { posts(b).Map(same) },
 		"map needs a function":                                    func(b *gstorm.Builder) { posts(b).Map(nil, "a") },
 		"sum needs a window":                                      func(b *gstorm.Builder) { posts(b).Sum("text", "text") },
+		"count has one result for all tuples":                     func(b *gstorm.Builder) { posts(b).GroupBy("user").Filter(all).Count("n") },
 		"top needs a window":                                      func(b *gstorm.Builder) { posts(b).Top(3, "text") },
 		"top: there is no field txt, did you mean text?":          func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Top(3, "txt") },
 		"map can't follow a window":                               func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Map(same, "n") },

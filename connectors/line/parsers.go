@@ -145,7 +145,11 @@ func (p *cellParser) convert() bool {
 		cell := &p.cells.found[c.at]
 		if c.convert == nil {
 			if p.values[i] = box.Text(cell); c.numeric {
-				p.numbers = append(p.numbers, roughNumber(*cell))
+				n := roughNumber(*cell)
+				if n == 0 && hasAmount(*cell) { // header.values notes that for the total
+					return false
+				}
+				p.numbers = append(p.numbers, n)
 			}
 			continue
 		}

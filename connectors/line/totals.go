@@ -25,7 +25,9 @@ func (t *totals) add(values []any, wanted []column) {
 		if n, ok := floatOf(v); ok {
 			sums[i] += n
 		} else if c := &wanted[i]; c.numeric && c.convert == nil {
-			sums[i] += roughNumber(v.(string))
+			n := roughNumber(v.(string))
+			sums[i] += n
+			t.incomplete = t.incomplete || n == 0 && hasAmount(v.(string))
 		}
 	}
 }
@@ -71,6 +73,9 @@ func (t *totals) isSum(n, sum float64) bool {
 	}
 	return t.incomplete && math.Abs(n) > math.Abs(sum)
 }
+
+// hasAmount reports whether a cell that could not be read may count in a total, as $10.00 does.
+func hasAmount(cell string) bool { return strings.ContainsAny(cell, "123456789") }
 
 func isTotalLabel(cell string) bool {
 	if cell == "" || cell[0] <= '9' { // as IDs and dates are

@@ -240,7 +240,7 @@ func (s *Set) Unwritten() error {
 			if why != "" {
 				why = " (" + why + ")"
 			}
-			left := "the next run writes what is left first"
+			left := "the next run writes what is left first; with " + gstorm.RetryMax + ", a row that the target keeps refusing becomes a dead letter"
 			if s.ends.State().Final() {
 				left = "what is left is only in its last checkpoint, because the topology has ended"
 			}

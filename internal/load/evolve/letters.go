@@ -81,7 +81,7 @@ func (d *deciding) warnOfSkippedSteps(o *part) {
 		mayFilter := step != n && !step.stateful() && (step.Kind == codeKind || step.Class == "filter")
 		if isNew && mayFilter && d.version.LeadsTo(step.ID, func(c *plan.Component) bool { return c.ID == n.ID }) {
 			d.Warnings = append(d.Warnings, fmt.Sprintf("the dead letters or unfinished tuples of %s are past the new step %s, so it does not apply to them: "+
-				"give up and drop those that it should remove, or put it directly before their step", d.next[o].ID, step.ID))
+				"give up and drop those that it should remove, or put it directly before their step, after a shuffle or a second group_by", d.next[o].ID, step.ID))
 			return
 		}
 	}

@@ -50,6 +50,8 @@ type Letter struct {
 	Submission string `json:"submission,omitempty"` // the ID of the topology on a cluster
 	// Dir is the state directory of a local run whose checkpoints have the letter, or had it.
 	Dir string `json:"dir,omitempty"`
+	// LeftOver is set for a letter of a list that a checkpoint had, and whose topology has since started with empty state.
+	LeftOver bool `json:"left_over,omitempty"`
 }
 
 // Storage says where a letter is stored.
@@ -65,8 +67,11 @@ const (
 // IsCopy reports whether a letter of a list is the copy of a checkpointed one.
 func (l *Letter) IsCopy() bool { return l.Storage == InCheckpoint }
 
-// IsLeftOver reports whether a letter of a list is of a local state that was deleted or emptied.
-func (l *Letter) IsLeftOver() bool { return l.Storage == InList && l.Dir != "" }
+// WhyLeftOver is why a replay of all letters skips one.
+const WhyLeftOver = "it is left over from an earlier state, and the current one may have read its row again: replay or drop it with --left-over"
+
+// IsLeftOver reports whether a letter of a list is of a state that was deleted or emptied.
+func (l *Letter) IsLeftOver() bool { return l.Storage == InList && l.LeftOver }
 
 // noteFailure records a failed replay.
 func (l *Letter) noteFailure(at time.Time, cause stats.FailureCause) {

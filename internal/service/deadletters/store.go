@@ -15,6 +15,7 @@ type Update struct {
 
 // Release adds an entry that no checkpoint of the current state has, but that must stay until a user replays or drops it.
 func (u *Update) Release(l Letter) {
+	l.LeftOver = l.LeftOver || l.IsCopy()
 	if l.Storage, l.Submission = InList, ""; !l.Dropped {
 		u.Put = append(u.Put, l)
 	}

@@ -63,6 +63,9 @@ func (n *Node) workNodeLetters(w http.ResponseWriter, r *http.Request) (err erro
 		done.Done, err = n.dropLetters(r.Context(), r.PathValue("name"), list, work.LetterChoice)
 	case "replay":
 		done.Done, err = list.Ask(work.LetterChoice, func(l *deadletters.Letter) string {
+			if work.All && l.IsLeftOver() {
+				return deadletters.WhyLeftOver
+			}
 			no := work.Outline.Misfit(l)
 			if no == "" && !l.IsCopy() && !slices.Contains(work.Here, work.Outline.Home(l)) {
 				done.Elsewhere = append(done.Elsewhere, *l)

@@ -34,7 +34,7 @@ With --run the command uses the dead letters of gstorm run on this machine. The 
 		Flags: command.ClusterFlags(
 			&cli.StringFlag{Name: "run", Usage: "use the dead letters of gstorm run on this machine, or of the gstorm run --ui at `HOST:PORT`", DefaultText: "those of a cluster"},
 			&cli.BoolFlag{Name: "all", Usage: "replay or drop all dead letters", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "left-over", Usage: "with --run: replay or drop the dead letters that are in no state, such as those of one that was deleted", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "left-over", Usage: "replay or drop the dead letters of an earlier state, which replay --all skips", DisableDefaultText: true},
 			&cli.IntFlag{Name: "last", Value: 20, Usage: "show the newest `N`, up to 10000"}, command.JSONFlag(),
 		),
 		Action: g.deadLetters,
@@ -64,8 +64,8 @@ func (g *group) deadLetters(c *cli.Context) error {
 		}
 	case "replay", "drop":
 		if c.Bool("left-over") {
-			if choice.All || choice.IDs != nil || !usesOwnLetters(c) {
-				return command.Usagef(c, "--left-over takes the place of IDs and --all, and needs --run without an address")
+			if choice.All || choice.IDs != nil {
+				return command.Usagef(c, "--left-over takes the place of IDs and --all")
 			}
 		} else if choice.All == (len(choice.IDs) > 0) {
 			return command.Usagef(c, "expected the IDs of the dead letters to %s, or --all", what)
@@ -117,21 +117,49 @@ func (g *group) letterDesk(c *cli.Context) (*letterDesk, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &letterDesk{
-		func(name string, last int) (all stats.DeadLetters, err error) {
-			err = ask.Operate(c.Context, &operations.DeadLetters, name, url.Values{"last": {strconv.Itoa(last)}}, nil, &all)
-			return all, err
-		},
-		func(name, what string, choice stats.LetterChoice) (int, error) {
-			o := &operations.DropLetters
-			if what == "replay" {
-				o = &operations.ReplayLetters
+	show := func(name string, last int) (all stats.DeadLetters, err error) {
+		err = ask.Operate(c.Context, &operations.DeadLetters, name, url.Values{"last": {strconv.Itoa(last)}}, nil, &all)
+		return all, err
+	}
+	return &letterDesk{show, func(name, what string, choice stats.LetterChoice) (int, error) {
+		o := &operations.DropLetters
+		if what == "replay" {
+			o = &operations.ReplayLetters
+		}
+		var leftOver []string
+		if choice.IDs == nil && (what == "replay" || !choice.All) {
+			all, err := show(name, mostListed)
+			if leftOver = leftOverIDs(all.Letters); err != nil || !choice.All && leftOver == nil {
+				return 0, err
 			}
-			var done operations.DoneLetters
-			err := ask.Operate(c.Context, o, name, nil, choice, &done)
-			return done.Done, err
-		},
-	}, nil
+		}
+		if !choice.All && choice.IDs == nil {
+			choice.IDs = leftOver
+		}
+		var done operations.DoneLetters
+		err := ask.Operate(c.Context, o, name, nil, choice, &done)
+		if err == nil && choice.All {
+			g.noteLeftOut(len(leftOver))
+		}
+		return done.Done, err
+	}}, nil
+}
+
+func leftOverIDs(letters []stats.DeadLetter) (ids []string) {
+	for i := range letters {
+		if letters[i].LeftOver {
+			ids = append(ids, letters[i].ID)
+		}
+	}
+	return ids
+}
+
+// noteLeftOut says how many dead letters a replay of all has skipped.
+func (g *group) noteLeftOut(n int) {
+	if n > 0 {
+		_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: left out %s of runs with another state, because the current one may have read the same rows: replay or drop them with --left-over\n",
+			stats.Quantity(n, "dead letter"))
+	}
 }
 
 // showOwnLetters returns the dead letters of a topology that gstorm run has stored on this machine.
@@ -174,15 +202,12 @@ func (g *group) workOwnLetters(name, what string, choice stats.LetterChoice) (in
 		mayBeReadAgain := l.IsLeftOver() || l.Storage == deadletters.InList && hasState
 		if mayBeReadAgain && !named[l.ID] {
 			skipped++
-			return "it is left over"
+			return deadletters.WhyLeftOver
 		}
 		mayRepeat = mayRepeat || l.Storage == deadletters.InList
 		return ""
 	})
-	if skipped > 0 {
-		_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: left out %s of runs with another state, because the current one may have read the same rows: replay or drop them with --left-over\n",
-			stats.Quantity(skipped, "dead letter"))
-	}
+	g.noteLeftOut(skipped)
 	if mayRepeat {
 		_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: these dead letters are not a part of the job's state. If its next run reads their rows again, as it reads all files without --state, "+
 			"the rows count twice: then drop the dead letters instead")

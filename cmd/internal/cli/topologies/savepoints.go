@@ -178,7 +178,7 @@ func leftBehind(ctx context.Context, ask *api.Client, name string) *api.Savepoin
 }
 
 func (g *group) warnOfUnusedState(name string, p *api.Savepoint) {
-	g.env.Note(fmt.Sprintf("gstorm: warning: %s starts without state, but its sources may have moved on: what the earlier run has consumed is not counted again, and its unfinished tuples stay unhandled. "+
+	g.env.Note(fmt.Sprintf("gstorm: warning: %s starts without state, so it reads files again, but other sources may have moved on: what the earlier run has consumed there is not counted again, and its unfinished tuples stay unhandled. "+
 		"That run's state is savepoint %s, kept %s. To resume from it: gstorm kill %[1]s, then gstorm submit FILE --from-savepoint %[2]s", name, p.ID, p.Until()))
 }
 
