@@ -78,12 +78,20 @@ func (c *Clock) WaitsFor() int {
 	return 0
 }
 
-// last returns the origin that is the furthest behind of those that are not idle, or nil.
+// last returns the origin that is the furthest behind of those that are not idle, or nil. One that has ended only counts when all have,
+// because the end of time is final.
 func (c *Clock) last() (last *Report) {
+	ended := 0
 	for i := range c.origins {
-		if o := &c.origins[i]; !o.Idle && (last == nil || o.Low < last.Low) {
+		switch o := &c.origins[i]; {
+		case o.Low == End:
+			ended++
+		case !o.Idle && (last == nil || o.Low < last.Low):
 			last = o
 		}
+	}
+	if ended > 0 && ended == len(c.origins) {
+		return &c.origins[0]
 	}
 	return last
 }

@@ -46,7 +46,6 @@ type Spout struct {
 	clock      *clock.Manual    // nil: the system's clock
 	emptySince atomic.Int64     // since when the spout has had no tuple, as a duration since started; 0: it had one the last time
 	vacant     atomic.Bool      // other tasks have all partitions of its source, so it is idle at once
-	ended      bool             // see End; the watermark would ignore the end of an idle spout
 	freeFrom   uint64           // how many tuples it had emitted when it was last not too far ahead
 	remote     gstorm.Remote    // nil: the source is always reachable
 	partitions *partitions      // nil: each tuple moves the watermark
@@ -141,7 +140,7 @@ func (l *Spout) SetEmpty(empty bool) {
 // ReportTime returns the watermark of the task.
 func (l *Spout) reportTime() progress.Report {
 	empty := l.emptySince.Load()
-	idle := empty != 0 && !l.ended && l.clock.Now().Sub(l.started)-time.Duration(empty) >= l.config.Idle
+	idle := empty != 0 && l.clock.Now().Sub(l.started)-time.Duration(empty) >= l.config.Idle
 	vacant := empty != 0 && l.vacant.Load()
 	report := l.tracker.ReportTime(idle || vacant)
 	if l.Waiting.Load() || vacant { // it emits nothing more

@@ -93,7 +93,4 @@ func (l *Spout) SetWatermark(at int64) bool {
 }
 
 // End says that the task emits nothing more. Its watermark is the end of time once its trees have ended.
-func (l *Spout) End() {
-	l.ended = true
-	l.tracker.FinishTime()
-}
+func (l *Spout) End() { l.tracker.FinishTime() }
