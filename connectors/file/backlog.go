@@ -18,7 +18,8 @@ const sampleEvery = 128
 type backlog struct {
 	host  eventtime.Files
 	shape line.Shape
-	left  int // lines of the current turn
+	left  int           // lines of the current turn
+	idle  time.Duration // gstorm.TimeIdle; 0: not read yet
 }
 
 // nextOfBacklog returns a line of the file that is furthest behind, or io.EOF if none is known to have one.
@@ -66,8 +67,10 @@ func (f *followed) chooseTurn() bool {
 
 // noteIdle stops the watermark from waiting for a file that was read to its end, if nothing was written to it for the idle timeout.
 func (f *followed) noteIdle(s *followedFile) {
-	idle, ok, _ := f.task.Config.Seconds(gstorm.TimeIdle) // it was validated
-	if ok && time.Since(s.modified) > idle {
+	if f.backlog.idle == 0 {
+		f.backlog.idle, _, _ = f.task.Config.WithDefaults().Seconds(gstorm.TimeIdle) // it was validated
+	}
+	if time.Since(s.modified) > f.backlog.idle {
 		f.backlog.host.Idle(s.id)
 	}
 }

@@ -228,7 +228,11 @@ func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) error 
 	case t.info.Size() < min(p.Offset, longestBeginning):
 		return p.gap(task, t.name, fmt.Sprintf("now has only %d bytes", t.info.Size()))
 	}
-	return p.gap(task, t.name, "is another file now")
+	if err := p.gap(task, t.name, "is another file now"); err != nil {
+		return fmt.Errorf("%w. That reads the file from its beginning, so rows that it repeats count twice unless you rebuild: "+
+			"to correct a row, restore the file and add the row under a new name", err)
+	}
+	return nil
 }
 
 // resume continues at a place in the tail's file, or returns io.EOF if the file ends before it. The tail must be at the beginning.

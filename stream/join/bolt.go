@@ -101,7 +101,7 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 	if b.isInitial(side) {
 		at = time.UnixMilli(eventtime.Beginning)
 	}
-	if b.rules.Tables != nil && b.rules.Tables[side] && at.UnixMilli() == eventtime.Beginning && at.Before(b.reached) {
+	if b.rules.Tables != nil && b.rules.Tables[side] && at.UnixMilli() == eventtime.Beginning && at.Before(b.reached) && !b.loading.reloads(side) {
 		at = b.reached // a static table has grown since the last run: the row replaces the stored one from now on
 	}
 	if b.add(side, b.spellings.Resolve(key), at.UnixMilli(), slices.Clone(values), out) {
@@ -120,6 +120,10 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 func (b *bolt) add(side int, key string, at int64, values []any, out *gstorm.Collector) (inTime bool) {
 	if b.policy.Corrects() {
 		return b.join.addAllowed(side, key, at, late.Watermark(out), values, b.emitter(out))
+	}
+	if b.join.isLateLookup(side, at) && b.loading.loaded() {
+		b.join.lookUp(side, key, at, values, b.emitter(out))
+		return true
 	}
 	return b.join.AddMarked(side, key, at, late.Watermark(out), values)
 }

@@ -108,7 +108,7 @@ func (j *Join) AddMarked(side int, key string, at, watermark int64, values []any
 		if !j.looksUp {
 			return false
 		}
-		due, watermark = max(due, j.reached), at // it waits for the next watermark, because the tables may still be loading
+		due, watermark = max(at, j.reached), at // it waits for the next watermark, because the tables may still be loading
 	}
 	j.number++
 	j.stored[side]++

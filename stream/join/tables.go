@@ -24,6 +24,22 @@ func (b *bolt) isInitial(side int) bool {
 	return l.inputs != nil && l.inputs[side].Untimed && !l.dated && b.reached.IsZero() && !l.loaded()
 }
 
+// reloads reports whether a side is a table whose stored rows were discarded.
+func (l *loading) reloads(side int) bool { return l.inputs != nil && l.inputs[side].Reloads }
+
+// isLateLookup reports whether a row is of the stream, and is joined although the join's time has passed it.
+func (j *Join) isLateLookup(side int, at int64) bool {
+	return j.looksUp && !j.isTable(side) && at < j.reached
+}
+
+// lookUp emits the result of such a row at once, because the next watermark may only come with a later run.
+func (j *Join) lookUp(side int, key string, at int64, values []any, emit func(int64, []*Row)) {
+	j.settle()
+	j.number++
+	j.stored[side]++
+	j.take(j.newRow(Name{Key: key, Side: side, At: at, Number: j.number}, values), emit)
+}
+
 // restores notes a stored row, and reports whether it is still needed.
 func (l *loading) restores(row Name) bool {
 	if l.inputs == nil {

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
+	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -67,6 +69,9 @@ func (k *Keeper) Restored() {
 	}
 	for _, b := range k.bolts {
 		b.floor.migrate(b.ended)
+		if r := k.plan.Rebuild; r != nil && b.floor != nil && slices.Contains(r.Branch, b.task.Component.ID) {
+			b.floor.Missed = late.Never // the rebuild reads those rows
+		}
 	}
 	for _, l := range k.spouts {
 		if w := l.watermarks; w != nil {

@@ -121,9 +121,7 @@ func (p *Policy) Follow(watermark int64) {
 	switch {
 	case !p.Corrects() && watermark != math.MaxInt64:
 		p.At = max(p.At, watermark)
-	case p.Paused.Load():
-		p.Missed = Never // a rebuild reads those rows
-	default:
+	case !p.Paused.Load():
 		p.At = max(p.At, min(p.Missed, watermark), max(Never, min(p.Reached, watermark))-p.Allowed.Milliseconds())
 	}
 }
