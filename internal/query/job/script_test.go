@@ -59,7 +59,7 @@ var mistakes = map[string]string{
 	"SELECT count(*) FROM SESSION(users, ^since, INTERVAL '1' HOUR) GROUP BY window_end": "SESSION needs a time with a watermark, and since is none",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' HOUR, INTERVAL '1' MINUTE)":             "HOP takes its slide and then its size",
 	"SELECT * FROM ^HOP(orders, at, INTERVAL '1' SECOND, INTERVAL '1' DAY)":              "each row would be in 86400 windows",
-	"SELECT count(*), ^now() FROM orders":                                                "is not supported on rows that update",
+	"SELECT count(*), ^PROCTIME() FROM orders":                                           "is not supported on rows that update",
 	"SELECT grouping(^id) FROM orders GROUP BY ROLLUP(user)":                             "GROUPING takes columns of GROUP BY, and id is none",
 	"SELECT ^grouping(id) FROM orders GROUP BY id":                                       "GROUPING is only allowed after a GROUP BY with ROLLUP",
 	"SELECT 1 FROM orders GROUP BY ^CUBE(id, id, id, id, id, id, id, id, id)":            "at most 256 grouping sets",

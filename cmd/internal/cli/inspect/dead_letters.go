@@ -2,9 +2,9 @@ package inspect
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,6 +35,7 @@ With --run the command uses the dead letters of gstorm run on this machine. The 
 			&cli.StringFlag{Name: "run", Usage: "use the dead letters of gstorm run on this machine, or of the gstorm run --ui at `HOST:PORT`", DefaultText: "those of a cluster"},
 			&cli.BoolFlag{Name: "all", Usage: "replay or drop all dead letters", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "left-over", Usage: "replay or drop the dead letters of an earlier state, which replay --all skips", DisableDefaultText: true},
+			&cli.StringFlag{Name: "state", Usage: "with --run: only the dead letters of the state in `DIR`, if several have the topology's name", TakesFile: true},
 			&cli.IntFlag{Name: "last", Value: 20, Usage: "show the newest `N`, up to 10000"}, command.JSONFlag(),
 		),
 		Action: g.deadLetters,
@@ -111,7 +112,15 @@ func usesOwnLetters(c *cli.Context) bool {
 
 func (g *group) letterDesk(c *cli.Context) (*letterDesk, error) {
 	if usesOwnLetters(c) {
-		return &letterDesk{showOwnLetters, g.workOwnLetters}, nil
+		own := ownLetters{group: g}
+		var err error
+		if c.IsSet("state") {
+			own.dir, err = filepath.Abs(c.String("state"))
+		}
+		return &letterDesk{own.show, own.work}, err
+	}
+	if c.IsSet("state") {
+		return nil, command.Usagef(c, "--state needs --run without an address")
 	}
 	ask, err := command.RunOrCluster(c)
 	if err != nil {
@@ -160,62 +169,6 @@ func (g *group) noteLeftOut(n int) {
 		_, _ = fmt.Fprintf(g.env.Stderr, "gstorm: left out %s of runs with another state, because the current one may have read the same rows: replay or drop them with --left-over\n",
 			stats.Quantity(n, "dead letter"))
 	}
-}
-
-// showOwnLetters returns the dead letters of a topology that gstorm run has stored on this machine.
-func showOwnLetters(name string, last int) (stats.DeadLetters, error) {
-	list, err := deadletters.OfRun(name)
-	if err != nil {
-		return stats.DeadLetters{}, err
-	}
-	return list.Show(last, 0)
-}
-
-// workOwnLetters replays or drops them. An empty choice stands for those that no state has.
-func (g *group) workOwnLetters(name, what string, choice stats.LetterChoice) (int, error) {
-	list, err := deadletters.OfRun(name)
-	if err != nil {
-		return 0, err
-	}
-	all, _, err := list.All()
-	if err != nil {
-		return 0, err
-	}
-	var stateless []string
-	for _, l := range all {
-		if l.Storage == deadletters.InList {
-			stateless = append(stateless, l.ID)
-		}
-	}
-	if !choice.All && choice.IDs == nil {
-		choice.IDs = stateless
-	}
-	if what == "drop" {
-		return list.Drop(choice)
-	}
-	hasState := slices.ContainsFunc(all, func(l deadletters.Letter) bool { return l.IsCopy() })
-	named, skipped, mayRepeat := map[string]bool{}, 0, false
-	for _, id := range choice.IDs {
-		named[id] = true
-	}
-	asked, err := list.Ask(choice, func(l *deadletters.Letter) string {
-		mayBeReadAgain := l.IsLeftOver() || l.Storage == deadletters.InList && hasState
-		if mayBeReadAgain && !named[l.ID] {
-			skipped++
-			return deadletters.WhyLeftOver
-		}
-		mayRepeat = mayRepeat || l.Storage == deadletters.InList
-		return ""
-	})
-	g.noteLeftOut(skipped)
-	if mayRepeat {
-		_, _ = fmt.Fprintln(g.env.Stderr, "gstorm: these dead letters are not a part of the job's state. If its next run reads their rows again, as it reads all files without --state, "+
-			"the rows count twice: then drop the dead letters instead")
-	}
-	if errors.As(err, new(*deadletters.MisfitError)) && choice.All {
-		return 0, nil
-	}
-	return asked, err
 }
 
 // printLetters prints a list of dead letters.
