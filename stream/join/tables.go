@@ -12,7 +12,7 @@ type loading struct {
 // AwaitTables implements eventtime.TableBolt.
 func (b *bolt) AwaitTables(inputs []eventtime.TableInput, loaded func() bool) {
 	b.loading = loading{inputs: inputs, loaded: loaded}
-	b.join.looksUp = b.rules.Tables != nil && !b.late.IsRead()
+	b.join.looksUp = b.rules.Tables != nil && inputs != nil && !b.late.IsRead()
 	for side, isTable := range b.rules.Tables {
 		b.join.looksUp = b.join.looksUp && (!isTable || inputs[side].Reloads || inputs[side].Untimed)
 	}

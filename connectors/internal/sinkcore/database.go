@@ -95,7 +95,7 @@ func (w *databaseWriter) warnOfOldRows(ctx context.Context, changes []*Change) e
 		}
 		w.begun[c.Table.ID] = true
 		if filled && c.Operation == broker.Insert {
-			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: --resnapshot removes them from a copy",
+			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: one more run with --rebuild and --write removes them, or --resnapshot for a copy",
 				slog.String("table", c.Table.ID))
 		}
 	}

@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
@@ -40,6 +42,9 @@ func (k *Keeper) AddPolicy(t *report.Reporter, checkpoints bool) *late.Policy {
 	config, revision := t.Component.Config.WithDefaults(), t.Component.Revision()
 	p := &late.Policy{Floor: late.NewFloor(), Revises: revision == rowkind.Always || checkpoints && revision != rowkind.Never}
 	p.Warn = func(message string) { t.WarnOnce(t.Component.ID+message, 0, message) }
+	if k.clock == nil {
+		p.Moves = func(at int64) bool { return progress.Moves(time.Now().UnixMilli(), at) }
+	}
 	p.Limit, _, _ = config.Int(gstorm.TimeLatenessWindows) // Validate has checked both
 	p.Guards = checkpoints && t.Component.IsGuarded()
 	p.Declared, p.Filtered = revision == rowkind.Always, revision == rowkind.Filtered

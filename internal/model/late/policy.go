@@ -67,6 +67,8 @@ type Policy struct {
 	Restored, Unemitted bool
 	// Paused keeps the floor from following the time, so that a rebuild takes rows of any age. Any goroutine may set it.
 	Paused atomic.Bool
+	// Moves reports whether a time is not too far ahead of the clock to raise the floor. Rows from a join have no watermark that tells. It may be nil.
+	Moves func(at int64) bool
 	// Warn logs a warning.
 	Warn func(message string)
 
@@ -106,7 +108,7 @@ func (p *Policy) Note(at, watermark int64) {
 		p.Ahead++
 	}
 	if p.Rows >= sampleRows {
-		if 2*p.Ahead >= p.Rows {
+		if 2*p.Ahead >= p.Rows && (p.Moves == nil || p.Moves(p.Candidate)) {
 			p.Reached = max(p.Reached, p.Candidate)
 		}
 		p.Rows, p.Ahead = 0, 0

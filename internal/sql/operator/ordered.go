@@ -18,16 +18,22 @@ type Sorter struct {
 	Rows      *Table
 	// Spread divides the rows among tasks if Partition is empty; nil: one has all.
 	Spread *Partitioning
+	// Admits is set before a Top that KeepsFirst. With allowed lateness, a row whose time has passed is then passed on at once.
+	Admits bool
 }
 
 // Apply implements Operator.
-func (s *Sorter) Apply(c *Context, _ int, changes []Change) []Change {
+func (s *Sorter) Apply(c *Context, _ int, changes []Change) (late []Change) {
+	admits := s.Admits && c.corrects
 	for _, change := range changes {
-		if at := timeAt(change.Row, s.Time); !s.Clock.Late(c, s, at) {
+		switch at := timeAt(change.Row, s.Time); {
+		case admits && at < s.Clock.Reached(c):
+			late = append(late, change)
+		case admits || !s.Clock.Late(c, s, at):
 			s.Rows.Put(timeKey(at)+keyOf(change.Row, s.Partition)+string(sortKey(s.Then, change.Row))+timeKey(c.Next())+s.Spread.suffix(change.Row), change.Row)
 		}
 	}
-	return nil
+	return late
 }
 
 // Advance implements Timed.

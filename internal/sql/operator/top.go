@@ -30,6 +30,8 @@ type Top struct {
 	Window   int
 	Windowed bool
 	Clock    Clock
+	// KeepsFirst is set for a deduplication by event time. Its result only appends, so a late row can't displace another.
+	KeepsFirst bool
 	// Final has it emit nothing until the input has ended. It is only for queries whose state ends with their run.
 	Final bool
 	// Rows is a multiset by partition and order.
@@ -145,6 +147,9 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 	if int64(at) == t.Limit {
 		t.bar = bar{partition, rows[at-1].Key, t.Rows.Version()}
 		return result
+	}
+	if t.KeepsFirst && c.corrects && len(rows) > 0 {
+		value.Fail("the row is earlier than one with its key that the deduplication has passed on: drop it as a duplicate, or rebuild the query with a longer lag to count it instead")
 	}
 	t.record = value.AppendRow(value.AppendInteger(value.BeginRow(t.record[:0], 2), 1), change.Row)
 	t.Rows.ReplacePacked(t.key, t.record)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
-	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
@@ -70,7 +69,8 @@ func (s *Stage) OffersLateness() (offers bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		group, _ := n.Operator.(*operator.Group)
 		join, _ := n.Operator.(*operator.Join)
-		sorts = sorts || n.Kind() == logical.Sort
+		sorter, _ := n.Operator.(*operator.Sorter)
+		sorts = sorts || sorter != nil && !sorter.Admits
 		offers = offers || group != nil && group.Revisable || join != nil && join.Bounds != nil
 	})
 	return offers && !sorts && s.plan.Lateness == 0
@@ -130,7 +130,7 @@ func (s *Stage) OrdersByTime() (orders bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		switch o := n.Operator.(type) {
 		case *operator.Sorter:
-			orders = true
+			orders = orders || !o.Admits
 		case *operator.Sessions:
 			orders = orders || !o.Revises
 		case *operator.Join:

@@ -142,15 +142,20 @@ func readsOnlyDays(t *term) bool {
 	return isDay || !isNow(t) && !slices.ContainsFunc(t.args, func(arg *term) bool { return !readsOnlyDays(arg) })
 }
 
+// isAge reports whether a term combines the current date with a column.
+func isAge(t *term) bool { return !t.within(nil) && readsOnlyDays(t) }
+
 // clockTerms returns the parts of terms that can follow the clock: the conditions, or without any the values.
 func clockTerms(r *relation, terms []*term) []*term {
+	if !slices.ContainsFunc(terms, readsNow) { // the search takes quadratic time in a long chain of operators
+		return nil
+	}
 	isCandidate := func(t *term) bool { return readsNow(t) && isScalar(t) && t.within(r.layout) }
 	if conditions := collect(terms, func(t *term) bool { return t.shape.Type.Kind == value.Boolean && isCandidate(t) }); conditions != nil {
 		return conditions
 	}
 	return collect(terms, func(t *term) bool {
-		isAge := !t.within(nil) && readsOnlyDays(t)
-		return (r.updating || isOneRow(r) || isAge) && isCandidate(t)
+		return isCandidate(t) && (r.updating || isOneRow(r) || isAge(t))
 	})
 }
 

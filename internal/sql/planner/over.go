@@ -294,6 +294,9 @@ func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, o
 	case timed && !order[0].Descending && (!clock.Processing || len(columns) == 1):
 		// The first rows in time are never displaced once the watermark has passed them.
 		r, updating = p.sorted(r, columns, order, nil, false), false
+		if step.KeepsFirst = !clock.Processing && ranking == operator.RowNumber && limit == 1; step.KeepsFirst {
+			r.node.Operator.(*operator.Sorter).Admits = true
+		}
 		fallthrough
 	default:
 		step.TTL = p.partitionTTL(at, partition, "a rank without a window keeps rows for each partition")
