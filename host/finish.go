@@ -64,7 +64,7 @@ func (w *Worker) replaysBeforeEnd() bool {
 }
 
 func stuckError(s *stats.Stuck) error {
-	return fmt.Errorf("bolt %s (%s): the next run gets it again, and %s would make it a dead letter", s, s.Reason, gstorm.RetryMax)
+	return fmt.Errorf("bolt %s (%s): the next run gets it again. With %s it becomes a dead letter, unless retry_on names its error or their list is full", s, s.Reason, gstorm.RetryMax)
 }
 
 // stopIncomplete stops a run that has made no progress for the drain limit. err becomes the error of Run.

@@ -100,7 +100,7 @@ func (w *Worker) stuckAdvice(id string) string {
 	advice := "it is retried until it is handled, or " + gstorm.RetryMax + " or gstorm failed NAME give-up makes it a dead letter"
 	c := w.env.Plan.Component(id)
 	if c != nil && c.Config[gstorm.RetryMax] != nil {
-		advice = "it is retried until it is handled or becomes a dead letter. If their list is full, replay or drop some, or raise " + gstorm.RetryDeadLetters
+		advice = "it is retried until it is handled or becomes a dead letter, which an error of retry_on never does. If their list is full, replay or drop some, or raise " + gstorm.RetryDeadLetters
 	}
 	if c != nil && c.IsSQLFunction() {
 		advice += ". The query has made this call already, so a new WHERE does not remove it"

@@ -58,6 +58,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 	d.clearViews()
 	for _, o := range d.stored {
 		d.decidePart(o)
+		d.noteRereads(o)
 		d.warnOfSkippedSteps(o)
 	}
 	d.addNew()

@@ -22,11 +22,29 @@ func (p *Plan) convertLetter(c *state.Change, put func(next *state.Change, used 
 			return former + "~removed"
 		}
 		return former
-	})
+	}, func(id string) bool { return p.rereads[id] })
 	if err == nil {
 		put(&next, true)
 	}
 	return err
+}
+
+// noteRereads records the components that get the rows of a stored spout again, because its offsets are reset.
+func (d *deciding) noteRereads(o *part) {
+	t := d.routes[o.ID]
+	offsets, hasOffsets := t.states[""]
+	isReset := t.spout && t.to != "" && (t.rewinds || hasOffsets && !offsets.used)
+	if !isReset {
+		return
+	}
+	if d.rereads == nil {
+		d.rereads = map[string]bool{}
+	}
+	for _, n := range d.fresh {
+		if n.ID == t.to || d.version.LeadsTo(t.to, func(c *plan.Component) bool { return c.ID == n.ID }) {
+			d.rereads[n.ID] = true
+		}
+	}
 }
 
 func (inv *Inventory) addLetter(c *state.Change) {

@@ -53,6 +53,7 @@ type Plan struct {
 	current     bool                 // the stored description is the same
 	routes      map[string]*transfer // by stored component
 	ids         map[string]string    // the new id of each stored component that has one
+	rereads     map[string]bool      // see noteRereads
 	foreign     bool
 }
 

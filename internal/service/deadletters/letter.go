@@ -50,7 +50,7 @@ type Letter struct {
 	Submission string `json:"submission,omitempty"` // the ID of the topology on a cluster
 	// Dir is the state directory of a local run whose checkpoints have the letter, or had it.
 	Dir string `json:"dir,omitempty"`
-	// LeftOver is set for a letter of a list that a checkpoint had, and whose topology has since started with empty state.
+	// LeftOver is set if a checkpoint had the letter, and its topology or a spout before it has since started with empty state.
 	LeftOver bool `json:"left_over,omitempty"`
 }
 
@@ -70,9 +70,6 @@ func (l *Letter) IsCopy() bool { return l.Storage == InCheckpoint }
 // WhyLeftOver is why a replay of all letters skips one.
 const WhyLeftOver = "it is left over from an earlier state, and the current one may have read its row again: replay or drop it with --left-over"
 
-// IsLeftOver reports whether a letter of a list is of a state that was deleted or emptied.
-func (l *Letter) IsLeftOver() bool { return l.Storage == InList && l.LeftOver }
-
 // noteFailure records a failed replay.
 func (l *Letter) noteFailure(at time.Time, cause stats.FailureCause) {
 	l.Asked, l.Last, l.Cause = false, at, cause
@@ -86,7 +83,7 @@ func (l *Letter) Show() stats.DeadLetter {
 		ID: l.ID, Component: l.Component, Task: l.Task, Stream: l.Stream, Message: l.Message, Fields: l.Fields, Failures: l.Failures,
 		First: l.First, Last: l.Last, Cause: l.Cause, CauseID: l.Cause.ID(), State: stats.LetterWaiting, Replays: l.Replays, MaybeHandled: l.MaybeHandled,
 	}
-	shown.Dir, shown.LeftOver = l.Dir, l.IsLeftOver()
+	shown.Dir, shown.LeftOver = l.Dir, l.LeftOver
 	if shown.Fields == nil {
 		shown.Fields = []string{}
 	}

@@ -36,13 +36,16 @@ func decodeStored(value json.RawMessage) (*Letter, error) {
 	return &stored.Letter, nil
 }
 
-// Rename returns a value of state.Letters whose component and sender have the IDs that newID returns for them.
-func Rename(value json.RawMessage, newID func(component string) string) (json.RawMessage, error) {
+// Rename returns a value of state.Letters whose component and sender have the IDs that newID returns for them. The letter becomes
+// left over if rereads holds for the new ID of its component.
+func Rename(value json.RawMessage, newID func(component string) string, rereads func(component string) bool) (json.RawMessage, error) {
 	l, err := decodeStored(value)
 	if err != nil {
 		return nil, err
 	}
-	l.Component = newID(l.Component)
+	if l.Component = newID(l.Component); rereads(l.Component) {
+		l.LeftOver, l.Asked, l.Replays = true, false, l.Replays+1 // a request in the list is for the former number of replays
+	}
 	if i := strings.LastIndexByte(l.Stream, ':'); i >= 0 {
 		l.Stream = InputStream(newID(l.Stream[:i]), l.Stream[i+1:])
 	}

@@ -63,7 +63,7 @@ func (n *Node) workNodeLetters(w http.ResponseWriter, r *http.Request) (err erro
 		done.Done, err = n.dropLetters(r.Context(), r.PathValue("name"), list, work.LetterChoice)
 	case "replay":
 		done.Done, err = list.Ask(work.LetterChoice, func(l *deadletters.Letter) string {
-			if work.All && l.IsLeftOver() {
+			if work.All && l.LeftOver {
 				return deadletters.WhyLeftOver
 			}
 			no := work.Outline.Misfit(l)

@@ -188,7 +188,7 @@ func (g *group) printLetters(c *cli.Context, all *stats.DeadLetters) error {
 	if all.Total == 0 {
 		text := "there are no dead letters"
 		if list, err := deadletters.OfRun(c.Args().First()); err == nil && usesOwnLetters(c) {
-			text += " in " + list.Path() + "; runs of another user or in a container have their own list"
+			text += " in " + list.Path() + "; runs of another user or in a container have their own list, and each run restores it from its state"
 		}
 		_, err := fmt.Fprintln(g.env.Stderr, text)
 		return err

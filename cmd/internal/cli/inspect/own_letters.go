@@ -37,7 +37,7 @@ func (o ownLetters) work(name, what string, choice stats.LetterChoice) (int, err
 	}
 	var stateless []string
 	for _, l := range all {
-		if l.Storage == deadletters.InList {
+		if l.Storage == deadletters.InList || l.LeftOver {
 			stateless = append(stateless, l.ID)
 		}
 	}
@@ -56,7 +56,7 @@ func (o ownLetters) work(name, what string, choice stats.LetterChoice) (int, err
 		named[id] = true
 	}
 	asked, err := list.Ask(choice, func(l *deadletters.Letter) string {
-		mayBeReadAgain := l.IsLeftOver() || l.Storage == deadletters.InList && hasState
+		mayBeReadAgain := l.LeftOver || l.Storage == deadletters.InList && hasState
 		if mayBeReadAgain && !named[l.ID] {
 			skipped++
 			return deadletters.WhyLeftOver
