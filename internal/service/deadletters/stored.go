@@ -37,17 +37,20 @@ func decodeStored(value json.RawMessage) (*Letter, error) {
 }
 
 // Rename returns a value of state.Letters whose component and sender have the IDs that newID returns for them. The letter becomes
-// left over if rereads holds for the new ID of its component.
+// left over if rereads holds for the new ID of the component that has emitted its tuple.
 func Rename(value json.RawMessage, newID func(component string) string, rereads func(component string) bool) (json.RawMessage, error) {
 	l, err := decodeStored(value)
 	if err != nil {
 		return nil, err
 	}
-	if l.Component = newID(l.Component); rereads(l.Component) {
-		l.LeftOver, l.Asked, l.Replays = true, false, l.Replays+1 // a request in the list is for the former number of replays
-	}
+	l.Component = newID(l.Component)
+	sender := l.Component
 	if i := strings.LastIndexByte(l.Stream, ':'); i >= 0 {
-		l.Stream = InputStream(newID(l.Stream[:i]), l.Stream[i+1:])
+		sender = newID(l.Stream[:i])
+		l.Stream = InputStream(sender, l.Stream[i+1:])
+	}
+	if rereads(sender) {
+		l.LeftOver, l.Asked, l.Replays = true, false, l.Replays+1 // a request in the list is for the former number of replays
 	}
 	return encodeStored(l)
 }
