@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/late"
@@ -39,11 +40,40 @@ func (g *graph) revisionOf(c *gstorm.Component) *revision {
 	if slices.ContainsFunc(g.consumers[c.ID], func(s subscription) bool { return s.StreamID() == late.Stream }) {
 		r.limit(rowkind.AfterEnd, "the job reads them")
 	}
-	if allowed, _, _ := g.configOf(c).Seconds(gstorm.TimeLateness); allowed == 0 {
+	allowed, _, _ := g.configOf(c).Seconds(gstorm.TimeLateness)
+	if allowed == 0 {
 		r.limit(rowkind.AfterEnd, "its allowed lateness is 0")
+	}
+	if step := g.forgetsBefore(c, allowed, map[string]bool{}); step != nil {
+		r.limit(rowkind.AfterEnd, "%s would pass a late duplicate: give it a within of at least %s, or lower %s", step.ID, describeDuration(allowed), gstorm.TimeLateness)
+		r.object(gstorm.Warning, step, "forgets a key while a duplicate would still be counted", "give it a within of at least "+describeDuration(allowed))
 	}
 	return r
 }
+
+// forgetsBefore returns a deduplication upstream of a component that keeps its keys for less than a lateness; nil: there is none.
+func (g *graph) forgetsBefore(c *gstorm.Component, lateness time.Duration, seen map[string]bool) *gstorm.Component {
+	for _, in := range c.Inputs {
+		from := g.Component(in.From)
+		if from == nil || seen[from.ID] {
+			continue
+		}
+		seen[from.ID] = true
+		if name := from.Implementation.Name; from.Implementation.Type == gstorm.BuiltinImplementation && (name == "dedupe" || name == "once") {
+			within, _, _ := gstorm.Config(from.Implementation.Options).Seconds("within") // validation reports an error
+			if cmp.Or(within, defaultWithin) < lateness {
+				return from
+			}
+		}
+		if step := g.forgetsBefore(from, lateness, seen); step != nil {
+			return step
+		}
+	}
+	return nil
+}
+
+// defaultWithin is that of the built-in bolt dedupe.
+const defaultWithin = time.Hour
 
 func (g *graph) configOf(c *gstorm.Component) gstorm.Config {
 	return g.Config.Merge(c.Config).WithDefaults()

@@ -18,13 +18,27 @@ type Sorter struct {
 	Rows      *Table
 	// Spread divides the rows among tasks if Partition is empty; nil: one has all.
 	Spread *Partitioning
-	// Admits is set before a Top that KeepsFirst. With allowed lateness, a row whose time has passed is then passed on at once.
-	Admits bool
+	// Late is set before a Top that deduplicates. A row whose time has passed is then passed on at once.
+	Late Admission
+}
+
+// Admission says when a deduplication by event time takes late rows.
+type Admission int
+
+// The admissions.
+const (
+	AdmitsNever       Admission = iota
+	AdmitsCorrections           // if late rows correct the query's windows
+	AdmitsAlways                // the query has declared a lateness
+)
+
+func (a Admission) holds(c *Context) bool {
+	return a == AdmitsAlways || a == AdmitsCorrections && c.corrects
 }
 
 // Apply implements Operator.
 func (s *Sorter) Apply(c *Context, _ int, changes []Change) (late []Change) {
-	admits := s.Admits && c.corrects
+	admits := s.Late.holds(c)
 	for _, change := range changes {
 		switch at := timeAt(change.Row, s.Time); {
 		case admits && at < s.Clock.Reached(c):

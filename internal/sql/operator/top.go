@@ -30,8 +30,8 @@ type Top struct {
 	Window   int
 	Windowed bool
 	Clock    Clock
-	// KeepsFirst is set for a deduplication by event time. Its result only appends, so a late row can't displace another.
-	KeepsFirst bool
+	// Late is that of the Sorter before it. The result only appends, so such a row can't displace another.
+	Late Admission
 	// Final has it emit nothing until the input has ended. It is only for queries whose state ends with their run.
 	Final bool
 	// Rows is a multiset by partition and order.
@@ -148,7 +148,7 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 		t.bar = bar{partition, rows[at-1].Key, t.Rows.Version()}
 		return result
 	}
-	if t.KeepsFirst && c.corrects && len(rows) > 0 {
+	if len(rows) > 0 && t.Late.holds(c) {
 		value.Fail("the row is earlier than one with its key that the deduplication has passed on: drop it as a duplicate, or rebuild the query with a longer lag to count it instead")
 	}
 	t.record = value.AppendRow(value.AppendInteger(value.BeginRow(t.record[:0], 2), 1), change.Row)

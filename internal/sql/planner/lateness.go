@@ -50,6 +50,17 @@ func (p *planner) reviseJoin(step *operator.Join, r *relation) {
 	}
 }
 
+// admission returns when a deduplication takes late rows. With a time to live alone, it would take their duplicates too.
+func (p *planner) admission() operator.Admission {
+	switch {
+	case p.catalog.Lateness > 0:
+		return operator.AdmitsAlways
+	case p.catalog.TTL > 0:
+		return operator.AdmitsNever
+	}
+	return operator.AdmitsCorrections
+}
+
 // revises reports whether an operator of the stage has the declared lateness.
 func (s *Stage) revises() (revises bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
@@ -70,8 +81,9 @@ func (s *Stage) OffersLateness() (offers bool) {
 		group, _ := n.Operator.(*operator.Group)
 		join, _ := n.Operator.(*operator.Join)
 		sorter, _ := n.Operator.(*operator.Sorter)
-		sorts = sorts || sorter != nil && !sorter.Admits
-		offers = offers || group != nil && group.Revisable || join != nil && join.Bounds != nil
+		deduplicates := sorter != nil && sorter.Late != operator.AdmitsNever
+		sorts = sorts || sorter != nil && !deduplicates
+		offers = offers || deduplicates || group != nil && group.Revisable || join != nil && join.Bounds != nil
 	})
 	return offers && !sorts && s.plan.Lateness == 0
 }
@@ -130,7 +142,7 @@ func (s *Stage) OrdersByTime() (orders bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		switch o := n.Operator.(type) {
 		case *operator.Sorter:
-			orders = orders || !o.Admits
+			orders = orders || o.Late == operator.AdmitsNever
 		case *operator.Sessions:
 			orders = orders || !o.Revises
 		case *operator.Join:

@@ -294,12 +294,16 @@ func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, o
 	case timed && !order[0].Descending && (!clock.Processing || len(columns) == 1):
 		// The first rows in time are never displaced once the watermark has passed them.
 		r, updating = p.sorted(r, columns, order, nil, false), false
-		if step.KeepsFirst = !clock.Processing && ranking == operator.RowNumber && limit == 1; step.KeepsFirst {
-			r.node.Operator.(*operator.Sorter).Admits = true
+		if sorter, sorts := r.node.Operator.(*operator.Sorter); sorts && !clock.Processing && ranking == operator.RowNumber && limit == 1 {
+			step.Late = p.admission()
+			sorter.Late = step.Late
 		}
 		fallthrough
 	default:
 		step.TTL = p.partitionTTL(at, partition, "a rank without a window keeps rows for each partition")
+		if step.TTL != nil && step.Late == operator.AdmitsAlways { // it must know a duplicate for as long as that would count
+			step.TTL.Micros = p.catalog.TTL + p.catalog.Lateness
+		}
 		if r.updating && len(partition) == 0 {
 			p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "a rank or LIMIT of rows that update keeps all of them"})
 		}
