@@ -67,7 +67,9 @@ func (c *compiler) addFileView(t *syntax.Table, p *planner.Plan, query string, a
 	if !hasBoundedInput(p) && o["max_age"] == nil {
 		o["max_age"] = defaultFileAge
 	}
-	maps.Copy(c.addView(t.Name, p, query).Implementation.Options, o)
+	bolt := c.addView(t.Name, p, query)
+	bolt.Inputs = from(query) // one task writes the file, so a grouping by key would only invite more
+	maps.Copy(bolt.Implementation.Options, o)
 }
 
 const (
