@@ -110,7 +110,10 @@ func tinyMemory(c *cell) error {
 
 // takeSinkDown makes the writes of the file sinks in $OUT fail, because they can't record their batches. Sinks in the jobs' own code look for the same file.
 func (c *cell) takeSinkDown() (restore func()) {
-	if !c.facts().writes {
+	isTableInFile := func(bolt gstorm.Component) bool { // it records no batches
+		return bolt.Implementation.Name == "materialize" && bolt.Implementation.Options["path"] != nil
+	}
+	if !c.facts().writes || slices.ContainsFunc(c.facts().topology.Components, isTableInFile) {
 		c.Skip("it has no sink that can be down")
 	}
 	obstacle := filepath.Join(c.out, ".gstorm")

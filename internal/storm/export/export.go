@@ -73,8 +73,21 @@ const shell = "sh"
 // script returns the name of the script that starts a component.
 func script(id string) string { return "gstorm/task-" + url.PathEscape(id) }
 
+// withoutNetChanges returns a topology whose queries emit each change, because net changes need checkpoints and ticks below a second.
+func withoutNetChanges(t *gstorm.Topology) *gstorm.Topology {
+	copied := *t
+	copied.Components = slices.Clone(t.Components)
+	for i := range copied.Components {
+		if c := &copied.Components[i]; c.Config[gstorm.NetChanges] == true {
+			c.Config = c.Config.Merge(gstorm.Config{gstorm.NetChanges: false, gstorm.TopologyTickFreq: 1})
+		}
+	}
+	return &copied
+}
+
 // Make makes the jar. It also returns warnings. If the topology can't run on Storm, the error is a gstorm.Problems.
 func Make(o Options) (*Jar, gstorm.Problems, error) {
+	o.Topology = withoutNetChanges(o.Topology)
 	e := exporter{Options: o, components: map[string]node.Component{}, added: map[string]string{}}
 	e.check()
 	if err := e.wire(); err != nil {
