@@ -72,7 +72,8 @@ func (k *Keeper) restoreFloor(change *state.Change) (bool, error) {
 		}
 		f.merge(&stored, index == b.task.Index)
 		isOwner := index%len(b.task.Component.TaskIDs) == b.task.Index
-		if isOwner && (index != b.task.Index || !f.Revises && !f.Guards) {
+		isStillUsed := index == b.task.Index && (f.Revises || f.Guards)
+		if isOwner && !isStillUsed {
 			f.stale = append(f.stale, fmt.Sprintf(plan.FloorKey, index))
 		}
 	}

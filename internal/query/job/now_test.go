@@ -118,7 +118,8 @@ func TestConditionsFollowTheClock(t *testing.T) {
 
 func TestSeveralTasksFollowTheClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(value.ToTimestamp("2026-03-02").Time())) // the clock is virtual
+		// In a synctest bubble, Sleep only advances the virtual clock that now() reads. Nothing waits.
+		time.Sleep(time.Until(value.ToTimestamp("2026-03-02").Time()))
 		r, id := rand.New(rand.NewPCG(1, 2)), int64(0)
 		h := &hosted{T: t, draft: draftOf("SELECT count(*) AS n, k FROM a WHERE ts > now() - INTERVAL '1 minute' GROUP BY k"), state: checkpoint{}}
 		h.rescale(3)

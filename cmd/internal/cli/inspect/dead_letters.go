@@ -94,7 +94,8 @@ func (g *group) deadLetters(c *cli.Context) error {
 	}
 	said := map[string]string{"replay": "to be replayed", "drop": "dropped"}[what]
 	_, err = fmt.Fprintf(g.env.Stdout, "%d dead letters %s\n", done, said)
-	if err == nil && what == "drop" && done > 0 && !c.Bool("left-over") {
+	hasDroppedCurrentRows := what == "drop" && done > 0 && !c.Bool("left-over")
+	if err == nil && hasDroppedCurrentRows {
 		_, err = fmt.Fprintln(g.env.Stderr, "other queries or branches may have counted their rows, and a rebuild would read them again: to keep them out for good, add a filter to the job")
 	}
 	return err

@@ -80,10 +80,12 @@ func (t *table) typeOf(column int) value.Type {
 		kinds[value.Exact] = true
 	}
 	const mostDigits = 38 // of a decimal in Parquet
+	onlyDecimals := len(kinds) == 1 && kinds[value.Exact]
+	numbersWithFloats := len(kinds) == 2 && kinds[value.Exact] && kinds[value.Double]
 	switch {
-	case len(kinds) == 2 && kinds[value.Exact] && kinds[value.Double], len(kinds) == 1 && kinds[value.Exact] && digits+scale > mostDigits:
+	case numbersWithFloats, onlyDecimals && digits+scale > mostDigits:
 		return value.Double.Type()
-	case len(kinds) == 1 && kinds[value.Exact]:
+	case onlyDecimals:
 		return value.Type{Kind: value.Exact, Precision: mostDigits, Scale: scale}
 	}
 	for _, kind := range []value.Kind{value.Integer, value.Boolean, value.Text} {
