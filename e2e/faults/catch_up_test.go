@@ -53,3 +53,26 @@ func TestCatchUpWithKafkaAndABucket(t *testing.T) {
 		}
 	}
 }
+
+// TestDeadLettersInABucketBetweenRuns: a scheduled job has no run that could take the request for a replay.
+func TestDeadLettersInABucketBetweenRuns(t *testing.T) {
+	t.Parallel()
+	b := newBucketRuns(t)
+	write := func(name, text string) { b.must(os.WriteFile(filepath.Join(b.dir, name), []byte(text), 0o600)) }
+	expect := func(want string, args ...string) {
+		t.Helper()
+		output, err := b.command(append(args, "--state", "s3://state/prices")...).CombinedOutput()
+		if err != nil || strings.Count(string(output), want) != 1 {
+			t.Fatalf("%v should print %q once: %v: %s", args, want, err, output)
+		}
+	}
+	write("orders.json", `{"item": "jam"}`+"\n")
+	write("prices.sql", "CREATE FUNCTION price AS 'price.py:price' WITH ('dead_letter_on' = 'KeyError');\nSELECT price(item) AS cents FROM 'orders.json';")
+	write("price.py", "def price(item): return {}[item]")
+	expect("1 dead letters of prices", "run", "prices.sql", "--catch-up")
+	expect("KeyError", "dead-letters", "prices")
+	expect("1 dead letters to be replayed", "dead-letters", "prices", "replay", "--all")
+	write("price.py", "def price(item): return 250")
+	expect(`"cents":250`, "run", "prices.sql", "--catch-up")
+	expect("there are no dead letters", "dead-letters", "prices")
+}

@@ -64,7 +64,7 @@ func TestDeadLettersOfAReleaseAreImportedOnce(t *testing.T) {
 	}
 	gstorm := func(args string) string { return strings.Join(linesOf(t, dir, program, strings.Fields(args)...), "") }
 	gstorm("run prices.py --state state")
-	if err := os.RemoveAll(filepath.Join(dir, "gstorm")); err != nil {
+	if err := errors.Join(os.RemoveAll(filepath.Join(dir, "gstorm")), os.Remove(filepath.Join(dir, "state", "prices.letters"))); err != nil {
 		t.Fatal(err)
 	}
 	gstorm("run prices.py --state state")

@@ -32,7 +32,11 @@ func (b *nativeBolt) rejectDerived(row *badtuple.Derived) bool {
 	}
 	cause := b.causeOf(row)
 	letter, err := b.Letters.Letter(deadletters.DerivedStream, row.Fields, &gstorm.Tuple{Values: row.Values}, 0, report.CauseOf(acker.Failed, cause))
-	if err != nil || b.Letters.Put([]*deadletters.Letter{letter}, "the row is lost") == 0 {
+	if err != nil {
+		return false
+	}
+	if list := []*deadletters.Letter{letter}; b.Letters.Put(list, "the row is lost") == 0 {
+		b.Letters.EmitLost(list)
 		return false
 	}
 	b.Failed(row, "")

@@ -38,7 +38,6 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 			if invalid != nil {
 				return invalid
 			}
-			letter.MayWait = !badtuple.Is(refused[i])
 			letters, places, indexes = append(letters, letter), append(places, len(unwritten)), append(indexes, i)
 		}
 		unwritten = append(unwritten, u)

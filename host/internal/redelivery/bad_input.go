@@ -68,12 +68,8 @@ func (b *BadInput) AddRecord(e *badrecord.Error, withOffset bool) {
 	if !b.Accepts() {
 		return
 	}
-	put := b.letters.storeNow
-	if withOffset {
-		put = b.letters.store
-	}
 	fields, values := e.Tuple()
-	b.add(put, b.letter(badrecord.Stream, fields, &gstorm.Tuple{Values: values}, e.Place, e.Err))
+	b.add(withOffset, b.letter(badrecord.Stream, fields, &gstorm.Tuple{Values: values}, e.Place, e.Err))
 }
 
 // AddTuple makes a letter of a routed tuple. direct is as in deadletters.Letter, and place may be "". The caller is inside its gate, and
@@ -87,12 +83,12 @@ func (b *BadInput) AddTuple(t *gstorm.Tuple, direct int, place string, why error
 	case l == nil:
 	case len(l.Values) > badrecord.MostBytes && l.Stream == deadletters.LateStream:
 		beginning := strings.ToValidUTF8(string(l.Values[:badrecord.MostBytes]), "")
-		b.add(b.letters.store, b.letter(l.Stream, gstorm.Fields{"beginning"}, &gstorm.Tuple{Values: gstorm.Values{beginning}}, place, why))
+		b.add(true, b.letter(l.Stream, gstorm.Fields{"beginning"}, &gstorm.Tuple{Values: gstorm.Values{beginning}}, place, why))
 	case len(l.Values) > badrecord.MostBytes:
 		b.AddRecord(&badrecord.Error{Record: badrecord.Record{Data: string(l.Values)}, Place: place, Err: why}, true)
 	default:
 		l.Direct = direct
-		b.add(b.letters.store, l)
+		b.add(true, l)
 	}
 }
 
@@ -111,13 +107,13 @@ func (b *BadInput) letter(stream string, fields gstorm.Fields, t *gstorm.Tuple, 
 	return l
 }
 
-func (b *BadInput) add(put putFunc, l *deadletters.Letter) {
+func (b *BadInput) add(inGate bool, l *deadletters.Letter) {
 	if l == nil || b.known[[2]string{l.Message, string(l.Values)}] {
 		return
 	}
 	b.waiting = append(b.waiting, l)
 	if !b.Batches || len(b.waiting) >= batchLetters {
-		b.store(put)
+		b.store(inGate)
 	}
 }
 
@@ -127,16 +123,28 @@ func (b *BadInput) Flush(busy bool) {
 		return
 	}
 	if !busy || time.Since(b.waiting[0].First) >= batchAge {
-		b.store(b.letters.store)
+		b.store(true)
 	}
 }
 
-func (b *BadInput) store(put putFunc) {
-	if _, err := put((b.letters.Capacity+1)/2, b.waiting...); err != nil {
+func (b *BadInput) store(inGate bool) {
+	r, put := b.letters, b.letters.storeNow
+	if inGate {
+		put = r.store
+	}
+	list := b.waiting
+	b.waiting = nil
+	stored, err := put((r.Capacity+1)/2, list...)
+	if isFull(err) && r.Stream != nil {
+		if !inGate {
+			r.Gate.Enter()
+			defer r.Gate.Leave()
+		}
+		r.EmitLost(list[stored:])
+	} else if err != nil {
 		b.refused = time.Now()
 		b.logLoss(err)
 	}
-	b.waiting = nil
 }
 
 func (b *BadInput) logLoss(err error) {

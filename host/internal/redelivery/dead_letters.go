@@ -43,7 +43,7 @@ type DeadLetterOptions struct {
 	Checkpoint func()
 	// Overwrites is the ID of a sink in which a replay can replace a newer row; "": there is none.
 	Overwrites string
-	// Stream gets each new letter, also if the list is full unless it is Letter.MayWait; nil: the topology reads none.
+	// Stream gets each new letter, and those of the rows that are lost because the list is full; nil: the topology reads none.
 	Stream *Stream
 	// Gate is the task's checkpoint.Gate.
 	Gate interface {
@@ -98,11 +98,13 @@ func (r *DeadLetters) Put(list []*deadletters.Letter, otherwise string) int {
 // PutBad stores the letter of a tuple that would fail again. If the list is full, the tuple counts as lost, because retrying it would
 // stall the others. PutBad returns false if the list can't be written.
 func (r *DeadLetters) PutBad(l *deadletters.Letter) bool {
-	_, err := r.put(r.store, []*deadletters.Letter{l}, "bad tuples are lost while it is full, and otherwise retried")
+	list := []*deadletters.Letter{l}
+	_, err := r.put(r.store, list, "bad tuples are lost while it is full, and otherwise retried")
 	switch {
 	case err == nil:
 		r.CountRejected(l.Cause.Reason)
 	case isFull(err):
+		r.EmitLost(list)
 		r.Lose(1, "can't handle them, and the dead-letter list is full")
 	default:
 		return false
@@ -120,7 +122,8 @@ type putFunc = func(most int, letters ...*deadletters.Letter) (int, error)
 // store is deadletters.Queue.Put for the list and the stream. The caller is inside its gate.
 func (r *DeadLetters) store(most int, list ...*deadletters.Letter) (int, error) {
 	n, err := r.List.Put(most, list...)
-	return r.emit(list, n, err)
+	r.emit(list[:n])
+	return n, err
 }
 
 // storeNow is store for tuples whose spout is acked without waiting for a checkpoint. The caller is outside its gate.
@@ -134,26 +137,32 @@ func (r *DeadLetters) storeNow(most int, list ...*deadletters.Letter) (int, erro
 		defer r.Gate.Leave()
 	}
 	n, err := journal.PutNow(most, list...)
-	return r.emit(list, n, err)
+	r.emit(list[:n])
+	return n, err
 }
 
-// emit sends the letters of which the list has taken n to the stream, and returns how many are in either. err is that of the list.
-func (r *DeadLetters) emit(list []*deadletters.Letter, n int, err error) (int, error) {
+// EmitLost sends letters that the list has not taken to the stream, so that the job can keep the values of lost rows. The caller is
+// inside its gate.
+func (r *DeadLetters) EmitLost(list []*deadletters.Letter) {
+	if r.Stream == nil || len(list) == 0 {
+		return
+	}
+	r.WarnOnce("only streamed", 0, "the dead-letter list has no room, so further bad rows are only in their stream, and can't be replayed: replay or drop letters, or raise "+gstorm.RetryDeadLetters)
+	for _, l := range list {
+		l.ID = cmp.Or(l.ID, deadletters.UnlistedID())
+	}
+	r.emit(list)
+}
+
+// emit sends the new ones among some letters to the stream.
+func (r *DeadLetters) emit(list []*deadletters.Letter) {
 	if r.Stream == nil {
-		return n, err
+		return
 	}
-	for isFull(err) && !list[n].MayWait {
-		r.WarnOnce("only streamed", 0, "the dead-letter list has no room, so further bad rows are only in their stream, and can't be replayed: replay or drop letters, or raise "+gstorm.RetryDeadLetters)
-		list[n].ID = cmp.Or(list[n].ID, deadletters.UnlistedID())
-		if n++; n == len(list) {
-			err = nil
-		}
-	}
-	fresh := slices.DeleteFunc(slices.Clone(list[:n]), func(l *deadletters.Letter) bool { return l.Replays > 0 || l.Known })
+	fresh := slices.DeleteFunc(slices.Clone(list), func(l *deadletters.Letter) bool { return l.Replays > 0 || l.Known })
 	if refusal := r.Stream.Emit(fresh); refusal != nil {
 		r.ReportLost(0, "a dead letter can't be emitted: "+refusal.Error())
 	}
-	return n, err
 }
 
 func (r *DeadLetters) put(store putFunc, list []*deadletters.Letter, otherwise string) (int, error) {

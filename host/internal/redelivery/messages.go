@@ -172,7 +172,6 @@ func (r *Messages) StoreLetters() int {
 	list := make([]*deadletters.Letter, len(r.pendingLetters))
 	for i := range r.pendingLetters {
 		list[i] = r.pendingLetters[i].letter
-		list[i].MayWait = r.Max > 0 && list[i].Failures >= uint64(r.Max)
 	}
 	n, _ := r.put(r.storeNow, list, "the spout gets the failure instead")
 	for _, d := range r.pendingLetters[n:] {

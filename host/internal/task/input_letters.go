@@ -81,7 +81,6 @@ func (t *Task) giveUp(due *redelivery.Released) []transfer.Delivery {
 			t.stuck.conclude(skipped[f.Index], "", "its values can't be encoded: "+t.Hide(err.Error()))
 			continue
 		}
-		letter.MayWait = f.Cause.Action == errorclass.Default && skipped[f.Index] == nil
 		letters, indexes = append(letters, letter), append(indexes, f.Index)
 	}
 	isGivenUp := func(d transfer.Delivery) bool { return d.Tuple.Source == nil }

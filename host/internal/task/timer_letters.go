@@ -41,7 +41,9 @@ func (s *Timers) storeLetters(failed []acker.Outcome[tree.Message]) int {
 		}
 		letters = append(letters, letter)
 	}
-	return s.task.Letters.Put(letters, "calls for timers are lost")
+	stored := s.task.Letters.Put(letters, "calls for timers are lost")
+	s.task.Letters.EmitLost(letters[stored:])
+	return stored
 }
 
 // replay appends the calls that were dead letters, and are to be replayed.

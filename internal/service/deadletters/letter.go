@@ -38,8 +38,6 @@ type Letter struct {
 	FormerStream string `json:"former_stream,omitempty"`
 	// Known is set by Journal.Put if it has the letter already.
 	Known bool `json:"-"`
-	// MayWait is set if its tuple has only run out of attempts. While the queue is full, it is retried, because a fix may let it succeed.
-	MayWait bool `json:"-"`
 
 	Storage  Storage `json:"storage,omitempty"`
 	Sequence int     `json:"sequence,omitempty"` // orders checkpointed letters with the same First
@@ -48,8 +46,8 @@ type Letter struct {
 	// These belong to a list's copy of a checkpointed letter.
 	Dropped    bool   `json:"dropped,omitempty"`    // its worker has to remove it
 	Submission string `json:"submission,omitempty"` // the ID of the topology on a cluster
-	// Dir is the state directory of a local run whose checkpoints have the letter, or had it.
-	Dir string `json:"dir,omitempty"`
+	// Dir is the state whose list has the letter. Only a command that shows several lists sets it.
+	Dir string `json:"-"`
 	// LeftOver is set if a checkpoint had the letter, and its topology or a spout before it has since started with empty state.
 	LeftOver bool `json:"left_over,omitempty"`
 }

@@ -42,7 +42,6 @@ func (e *FullError) Error() string {
 type List struct {
 	path       string
 	worthwhile int64
-	dir        string // see OfState
 
 	mu     sync.Mutex // guards all below
 	file   *os.File   // nil if it is not open
@@ -58,33 +57,6 @@ type List struct {
 
 // At returns the list in a file. The file is created only when there are letters.
 func At(path string) *List { return &List{path: path, worthwhile: worthwhile} }
-
-// OfState limits the list to what concerns the state in a directory, given by its absolute path. Several states can have one topology name, and
-// each must only get its own letters. It is called before the list is used.
-func (l *List) OfState(dir string) *List {
-	l.dir = dir
-	return l
-}
-
-// own returns some letters without the copies of other states that still exist.
-func (l *List) own(letters []*Letter) (own []*Letter) {
-	if l.dir == "" {
-		return letters
-	}
-	exists := map[string]bool{}
-	for _, letter := range letters {
-		hasOtherDir := letter.Dir != "" && letter.Dir != l.dir
-		isForeign := hasOtherDir && letter.IsCopy() && !letter.Dropped // a drop also holds for a copied state
-		if _, known := exists[letter.Dir]; isForeign && !known {
-			_, err := os.Stat(letter.Dir)
-			exists[letter.Dir] = !errors.Is(err, fs.ErrNotExist)
-		}
-		if !isForeign || !exists[letter.Dir] {
-			own = append(own, letter)
-		}
-	}
-	return own
-}
 
 // Path returns the path of the file.
 func (l *List) Path() string { return l.path }
@@ -123,7 +95,7 @@ func (l *List) Changed() bool {
 // not their values.
 func (l *List) All() (all []Letter, damaged int, err error) {
 	err = l.with(false, func() error {
-		for _, letter := range l.own(l.index.all()) {
+		for _, letter := range l.index.all() {
 			all = append(all, *letter)
 		}
 		damaged = l.index.damaged
@@ -145,7 +117,7 @@ func (l *List) Count() int {
 	if err := l.look(); err != nil {
 		return int(l.counted.Load())
 	}
-	count := len(l.own(l.index.all()))
+	count := len(l.index.all())
 	l.counted.Store(int64(count))
 	return count
 }
@@ -184,7 +156,14 @@ func (l *List) look() error {
 // known.
 func (l *List) Show(last, most int) (stats.DeadLetters, error) {
 	all, damaged, err := l.All()
-	shown := stats.DeadLetters{Total: len(all), Full: most > 0 && len(all) >= most, Damaged: damaged, Letters: []stats.DeadLetter{}}
+	shown := Show(all, damaged, last)
+	shown.Full = most > 0 && len(all) >= most
+	return shown, err
+}
+
+// Show is List.Show for the results of List.All.
+func Show(all []Letter, damaged, last int) stats.DeadLetters {
+	shown := stats.DeadLetters{Total: len(all), Damaged: damaged, Letters: []stats.DeadLetter{}}
 	for i := len(all) - 1; i >= 0; i-- {
 		l := &all[i]
 		if len(shown.Letters) < last {
@@ -192,7 +171,7 @@ func (l *List) Show(last, most int) (stats.DeadLetters, error) {
 		}
 		shown.Causes = stats.AddCause(shown.Causes, stats.CauseGroup{ID: l.Cause.ID(), Cause: l.Cause, Tuples: 1, First: l.First, Last: l.Last})
 	}
-	return shown, err
+	return shown
 }
 
 // Put adds letters as long as the list has no more than most, and sets missing IDs. When it returns, the letters are on the disk.
@@ -298,7 +277,7 @@ func (l *List) mark(c stats.LetterChoice, may func(*Letter) bool, as func(ids []
 			chosen[id] = true
 		}
 		var ids []string
-		for _, letter := range l.own(l.index.all()) {
+		for _, letter := range l.index.all() {
 			if (c.All || chosen[letter.ID] || chosen[letter.Cause.ID()]) && (may == nil || may(letter)) {
 				ids = append(ids, letter.ID)
 			}

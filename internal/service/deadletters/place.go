@@ -17,7 +17,7 @@ const (
 	longestName = 200
 )
 
-// OfRun returns the list of a topology, by name, that this user runs on this machine without a cluster.
+// OfRun returns the list of a topology, by name, that this user runs on this machine without a cluster and without state.
 func OfRun(topology string) (*List, error) {
 	folder, err := stateFolder()
 	if err != nil {

@@ -24,7 +24,7 @@ func (u *Update) Release(l Letter) {
 // Entries returns the letters and the dropped copies, the oldest first.
 func (l *List) Entries() (entries []Letter, err error) {
 	err = l.with(false, func() error {
-		for _, letter := range l.own(l.index.entries()) {
+		for _, letter := range l.index.entries() {
 			entries = append(entries, *letter)
 		}
 		return nil
@@ -43,9 +43,6 @@ func (l *List) Apply(u Update) error {
 			listed := l.index.letters[letter.ID]
 			if listed != nil && listed.Dropped {
 				continue
-			}
-			if letter.IsCopy() {
-				letter.Dir = l.dir
 			}
 			letter.Asked = letter.Asked || listed != nil && listed.asksFor(&letter)
 			if text, err = appendRecord(text, putRecord(&letter)); err != nil {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,7 +13,6 @@ import (
 	"github.com/gstorm/gstorm/cmd/internal/cli/command"
 	"github.com/gstorm/gstorm/cmd/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/observe/stats"
-	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/monitor/operations"
 )
 
@@ -30,12 +28,12 @@ If its window has closed meanwhile, the tuple is late: correct such results with
    gstorm dead-letters word_count replay 0f2ab97c41de
    gstorm dead-letters word_count drop --all
 
-With --run the command uses the dead letters of gstorm run on this machine. The topology does not have to run: its next run replays them.`,
+With --run the command uses the dead letters of gstorm run on this machine, and with --state those of one state. The topology does not have to run: its next run replays them.`,
 		Flags: command.ClusterFlags(
 			&cli.StringFlag{Name: "run", Usage: "use the dead letters of gstorm run on this machine, or of the gstorm run --ui at `HOST:PORT`", DefaultText: "those of a cluster"},
 			&cli.BoolFlag{Name: "all", Usage: "replay or drop all dead letters", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "left-over", Usage: "replay or drop the dead letters of an earlier state, which replay --all skips", DisableDefaultText: true},
-			&cli.StringFlag{Name: "state", Usage: "with --run: only the dead letters of the state in `DIR`, if several have the topology's name", TakesFile: true},
+			&cli.StringFlag{Name: "state", Usage: "use the dead letters of gstorm run --state `DIR`, or of its s3://BUCKET/PREFIX", TakesFile: true},
 			&cli.IntFlag{Name: "last", Value: 20, Usage: "show the newest `N`, up to 10000"}, command.JSONFlag(),
 		),
 		Action: g.deadLetters,
@@ -108,20 +106,19 @@ type letterDesk struct {
 }
 
 func usesOwnLetters(c *cli.Context) bool {
-	return c.IsSet("run") && c.String("run") == command.PageAddress
+	if c.IsSet("run") {
+		return c.String("run") == command.PageAddress
+	}
+	return c.IsSet("state")
 }
 
 func (g *group) letterDesk(c *cli.Context) (*letterDesk, error) {
 	if usesOwnLetters(c) {
-		own := ownLetters{group: g}
-		var err error
-		if c.IsSet("state") {
-			own.dir, err = filepath.Abs(c.String("state"))
-		}
-		return &letterDesk{own.show, own.work}, err
+		own := ownLetters{g, c.Context, c.String("state")}
+		return &letterDesk{own.show, own.work}, nil
 	}
 	if c.IsSet("state") {
-		return nil, command.Usagef(c, "--state needs --run without an address")
+		return nil, command.Usagef(c, "--state can't be used with the address of a run")
 	}
 	ask, err := command.RunOrCluster(c)
 	if err != nil {
@@ -188,8 +185,8 @@ func (g *group) printLetters(c *cli.Context, all *stats.DeadLetters) error {
 	}
 	if all.Total == 0 {
 		text := "there are no dead letters"
-		if list, err := deadletters.OfRun(c.Args().First()); err == nil && usesOwnLetters(c) {
-			text += " in " + list.Path() + "; runs of another user or in a container have their own list, and each run restores it from its state"
+		if usesOwnLetters(c) && !c.IsSet("state") {
+			text += " of this user's runs on this machine; for those of another user, a container or a bucket, name their state with --state"
 		}
 		_, err := fmt.Fprintln(g.env.Stderr, text)
 		return err
@@ -215,7 +212,7 @@ func (g *group) printLetters(c *cli.Context, all *stats.DeadLetters) error {
 		return err
 	}
 	if all.Full {
-		_, _ = fmt.Fprintln(g.env.Stderr, "the list is full: tuples that fail now are retried, and bad input is lost, unless the job reads the spout dead_letters")
+		_, _ = fmt.Fprintln(g.env.Stderr, "the list is full: tuples that fail now are retried, and bad input is lost")
 	}
 	if all.Total > len(all.Letters) {
 		_, _ = fmt.Fprintf(g.env.Stderr, "showing %d of %d\n", len(all.Letters), all.Total)

@@ -20,9 +20,6 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// lettersFile is the name of the list of dead letters, in a directory that is mirrored.
-const lettersFile = "dead-letters"
-
 // remote is the state of a run in a bucket. Options.State is then a temporary directory that the bucket mirrors.
 type remote struct {
 	url       string
@@ -116,7 +113,7 @@ func (r *runner) acquireBucket(ctx context.Context, l *launch.Loaded) (err error
 		cancel()
 	})
 	r.remote.mirror, err = bucket.Acquire(ctx, r.remote.objects, bucket.Options{
-		Host: r.options.instance(), Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{lettersFile, queriesFile, tasksFile, savepoint.OriginFile}, Logger: r.log,
+		Host: r.options.instance(), Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{deadletters.BucketFile, queriesFile, tasksFile, savepoint.OriginFile}, Logger: r.log,
 	})
 	cancel()
 	watching.Wait()
@@ -155,22 +152,6 @@ func (r *runner) leaveBucket() {
 	if err := errors.Join(os.RemoveAll(r.remote.temporary), r.remote.lock.Close()); err != nil {
 		r.log.Warn("the copy of the state can't be removed", "error", err)
 	}
-}
-
-// lettersOf returns the dead letters of a topology.
-func (r *runner) lettersOf(topology string) (*deadletters.List, error) {
-	if r.options.Discarded != "" {
-		return deadletters.At(r.options.Discarded), nil
-	}
-	if r.remote != nil {
-		return deadletters.At(filepath.Join(r.options.State, lettersFile)), nil
-	}
-	list, err := deadletters.OfRun(topology)
-	if err != nil || r.options.State == "" {
-		return list, err
-	}
-	dir, err := filepath.Abs(r.options.State)
-	return list.OfState(dir), err
 }
 
 // shown returns a message about the directory of the state with the place that the user has named.

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/spill/lsm"
 	"github.com/gstorm/gstorm/internal/sys/backoff"
 )
@@ -39,7 +40,7 @@ func (r *runner) withPod(ctx context.Context, do func(ctx context.Context) error
 	}
 	pod, err := pods.Start(pods.Options{
 		Revision: r.options.Share, Host: r.options.instance(), IP: r.options.ShareIP, CPUs: r.options.ShareCPUs, Token: r.options.Token, Logger: r.log, Make: r.makeMember,
-		Dir: r.options.State, Letters: filepath.Join(r.options.State, lettersFile), Levels: levels, Queries: &r.queries,
+		Dir: r.options.State, Letters: filepath.Join(r.options.State, deadletters.BucketFile), Levels: levels, Queries: &r.queries,
 	})
 	if err != nil {
 		return &launch.InvalidError{Cause: err}

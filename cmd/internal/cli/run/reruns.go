@@ -1,7 +1,6 @@
 package run
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,19 +9,6 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
-
-// warnOfOldLetters is for a run that begins with empty state. It may read the input of earlier dead letters again.
-func (r *runner) warnOfOldLetters(topology string) error {
-	letters, err := r.lettersOf(topology)
-	if err != nil {
-		return nil // the worker reports that, if it needs the list
-	}
-	if count := letters.Count(); count > 0 {
-		r.log.Warn(fmt.Sprintf("%s already has %s of runs with another state. If this run reads the same input, replaying them would write rows twice: "+
-			"gstorm dead-letters %[1]s drop --left-over --run removes them", topology, stats.Quantity(count, "dead letter")))
-	}
-	return letters.Close()
-}
 
 // tellOfOpenWindows says what a run that has caught up leaves to later ones.
 func (e *Execution) tellOfOpenWindows(end *stats.Snapshot) {

@@ -42,8 +42,8 @@ func (r *runner) openState(topology string) (host.Commits, error) {
 	r.announceStart(number)
 	if r.remote != nil {
 		err = r.remote.mirror.Begin(number)
-	} else if number == 0 {
-		err = r.warnOfOldLetters(topology)
+	} else if r.options.Discarded == "" {
+		r.importLetters(topology, number == 0)
 	}
 	return r.commits(), err
 }

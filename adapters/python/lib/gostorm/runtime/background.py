@@ -15,6 +15,8 @@ if TYPE_CHECKING:
 
     from gostorm.protocol.session import Session
 
+LOOP_THREADS = "asyncio"  # begins the names of the threads of the event loop's default executor
+
 
 class Background:
     """Reports exceptions of background work whose result nobody has asked for. The tuple of such work was acked long ago, so the
@@ -28,6 +30,7 @@ class Background:
         self.threads = UserThreads(lambda: session.task is not None and session.task.is_working)
         self._failures: deque[BaseException] = deque()
         self._futures: set[int] = set()  # the ids of unfinished futures that belong to tuples
+        self._awaited: dict[int, Callable[[], bool]] = {}  # see note_awaited; by the same ids
         self._programs: Any = None  # a WeakSet of subprocess.Popen
         self._processes: list[Any] = []  # of multiprocessing, without those that succeeded
 
@@ -42,12 +45,24 @@ class Background:
 
     def is_busy(self) -> bool:
         """Reports whether background work is running. Called at each write to the host."""
-        if self._futures or self.threads.at_work():
+        if any(not self._is_awaited(future) for future in list(self._futures)):
+            return True
+        if any(not thread.name.startswith(LOOP_THREADS) for thread in self.threads.at_work()):  # those only run futures
             return True
         if self._programs is None:
             return False
         left = sys.modules["subprocess"]._active  # programs that user code holds no reference to
         return any(program.poll() is None for program in [*self._programs, *(left or ())])
+
+    def note_awaited(self, future: Any, is_waiting: Callable[[], bool]) -> None:
+        """Notes that a future is no background work while is_waiting returns true, because its tuple is not answered yet."""
+        key = id(future)
+        self._awaited[key] = is_waiting
+        future.add_done_callback(lambda _: self._awaited.pop(key, None))
+
+    def _is_awaited(self, future: int) -> bool:
+        is_waiting = self._awaited.get(future)
+        return future not in self._futures if is_waiting is None else is_waiting()  # it may have ended meanwhile
 
     def idle_services(self) -> list[Any] | None:
         """See UserThreads.idle_services."""

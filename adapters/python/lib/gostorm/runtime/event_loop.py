@@ -9,6 +9,7 @@ from functools import cache
 
 from gostorm.diagnostics.position import is_installed, is_library
 from gostorm.errors import Terminated
+from gostorm.runtime.background import LOOP_THREADS
 from gostorm.runtime.call_limit import CallLimit
 from gostorm.runtime.termination import TELL_SECS
 from gostorm.runtime.unfinished import report_cut
@@ -40,7 +41,7 @@ class EventLoop:
         self.limit = CallLimit(session, self.loop, timeout_advice)
         # Python sizes this pool by the CPUs alone, so calls of asyncio.to_thread would use up their time limit in its queue.
         threads = max(concurrency, min(28, os.cpu_count() or 1)) + SPARE_THREADS
-        self.loop.set_default_executor(ThreadPoolExecutor(threads, thread_name_prefix="asyncio"))
+        self.loop.set_default_executor(_Executor(threads, self._note_submitted))
         self._session = session
         self._is_working = is_working
         self._started: set[asyncio.Future[Any]] = set()
@@ -111,6 +112,12 @@ class EventLoop:
             task.add_done_callback(self._started.discard)
         return task
 
+    def _note_submitted(self, future: Any) -> None:
+        """A handler that is suspended, as in await asyncio.to_thread, has not answered its tuple."""
+        task = asyncio.current_task(self.loop)
+        if task is not None and task not in self._started:
+            self._session.background.note_awaited(future, lambda: not task.done() and task is not asyncio.current_task(self.loop))
+
     def _note_error(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         """Notes the exception of a callback, or of a task whose result nobody has asked for."""
         error = context.get("exception")
@@ -118,6 +125,19 @@ class EventLoop:
             loop.default_exception_handler(context)
         elif not isinstance(error, Terminated):
             self._session.background.note(error)
+
+
+class _Executor(ThreadPoolExecutor):
+    """A pool that calls on_submit with each future."""
+
+    def __init__(self, threads: int, on_submit: Callable[[Any], None]) -> None:
+        super().__init__(threads, thread_name_prefix=LOOP_THREADS)
+        self._on_submit = on_submit
+
+    def submit(self, *args: Any, **options: Any) -> Any:
+        future = super().submit(*args, **options)
+        self._on_submit(future)
+        return future
 
 
 def _name(task: Any) -> str:

@@ -4,11 +4,45 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"path/filepath"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/monitor"
 )
+
+// lettersOf returns the dead letters of a topology.
+func (r *runner) lettersOf(topology string) (*deadletters.List, error) {
+	switch {
+	case r.options.Discarded != "":
+		return deadletters.At(r.options.Discarded), nil
+	case r.remote != nil:
+		return deadletters.At(filepath.Join(r.options.State, deadletters.BucketFile)), nil
+	case r.options.State != "":
+		return deadletters.OfState(r.options.State, topology), nil
+	}
+	return deadletters.OfRun(topology)
+}
+
+// importLetters gives the state in a directory the dead letters of runs without state that it is to have.
+func (r *runner) importLetters(topology string, isEmpty bool) {
+	stateless, err := deadletters.OfRun(topology)
+	if err != nil {
+		return // without a home directory there are none
+	}
+	_ = deadletters.NoteState(r.options.State, topology) // only a convenience: commands can name the directory
+	own := deadletters.OfState(r.options.State, topology)
+	err = stateless.HandOver(own, isEmpty)
+	if count := stateless.Count(); count > 0 && isEmpty {
+		r.log.Warn(fmt.Sprintf("%s already has %s of runs without this state. If this run reads the same input, replaying them would write rows twice: "+
+			"gstorm dead-letters %[1]s drop --left-over --run removes them", topology, stats.Quantity(count, "dead letter")))
+	}
+	if err = errors.Join(err, stateless.Close(), own.Close()); err != nil {
+		r.log.Warn("the dead letters of runs without state can't be imported", slog.Any("error", err))
+	}
+}
 
 // letters returns the dead-letter list of a topology, and its run or nil.
 func (p *page) letters(name string, t *monitor.Topology) (*deadletters.List, *Execution, error) {
@@ -72,9 +106,16 @@ func (e *Execution) tellLetters(in *remote) {
 	case err != nil:
 		e.options.say("the dead letters can't be read: " + err.Error())
 	case len(all) > 0 || damaged > 0:
-		text := fmt.Sprintf("%d dead letters of %s are in %s: gstorm dead-letters %s --run lists them", len(all), e.plan.Topology, e.worker.Letters.Path(), e.plan.Topology)
+		place, options := e.worker.Letters.Path(), "--run"
 		if in != nil {
-			text = fmt.Sprintf("%d dead letters of %s are in %s: gstorm dead-letters %[2]s --run HOST:PORT lists those of a run with --ui", len(all), e.plan.Topology, in.url)
+			place, options = in.url, "--state "+in.url
+		} else if e.options.state != nil {
+			place = filepath.Dir(place)
+			options = "--state " + place
+		}
+		text := fmt.Sprintf("%d dead letters of %s are in %s: gstorm dead-letters %[2]s %[4]s lists them", len(all), e.plan.Topology, place, options)
+		if _, most := e.outline().Bounds(); most > 0 && len(all) >= (most+1)/2 {
+			text += "; further bad or late input gets no dead letter until you replay or drop some, or raise " + gstorm.RetryDeadLetters
 		}
 		if damaged > 0 {
 			text += fmt.Sprintf("; %d lines of that file can't be read", damaged)
