@@ -49,7 +49,7 @@ func Start(t testing.TB, topology *gstorm.Topology, o Options) *Harness {
 	output := t.Output()
 	log, print := slog.New(slog.NewTextHandler(output, nil)), func(line string) { _, _ = fmt.Fprintln(output, line) }
 	h := &Harness{test: t}
-	loaded, err := launch.Loader{Adapters: launch.Adapters(), Builtins: builtin.All().With(o.Connectors...)}.Take(t.Context(), &own, adapters.Request{Logger: log, Print: print})
+	loaded, err := launch.Loader{Adapters: launch.Adapters(), Builtins: builtin.All().With(o.Connectors...)}.Take(t.Context(), &own, launch.Selection{Request: adapters.Request{Logger: log, Print: print}, WholeQueries: true})
 	h.check(err)
 	t.Cleanup(func() { h.check(loaded.Close()) })
 	h.harness, err = harness.Start(t.Context(), loaded, harness.Options{

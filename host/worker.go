@@ -127,7 +127,7 @@ func (w *Worker) chooseMode(self transfer.Peer) error {
 	w.env.Sinks = sink.NewSet(w.env.Drain)
 	if w.options.Commits == nil {
 		w.env.Atomic = slices.ContainsFunc(w.env.Plan.Components, func(c plan.Component) bool {
-			return c.Config[gstorm.States] != nil || c.HasErrorRules() || c.OrdersCalls() && c.IsSQLFunction() || c.Revision() == rowkind.Always
+			return c.Config[gstorm.States] != nil || c.HasErrorRules() || c.OrdersCalls() && c.IsSQLFunction() || c.Revision() == rowkind.Always || c.IsSharedView()
 		})
 		return nil
 	}

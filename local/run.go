@@ -79,7 +79,7 @@ func Run(ctx context.Context, t *gstorm.Topology, o Options) (*Summary, error) {
 	topology := *t
 	topology.Components = slices.Clone(t.Components) // they are changed below
 	topology.Config = t.Config.Merge(o.Config)
-	loaded, err := launch.Loader{Adapters: launch.Adapters(), Builtins: o.builtins()}.Take(ctx, &topology, o.request())
+	loaded, err := launch.Loader{Adapters: launch.Adapters(), Builtins: o.builtins()}.Take(ctx, &topology, launch.Selection{Request: o.request()})
 	if err != nil {
 		return nil, err
 	}

@@ -77,7 +77,7 @@ func run(ctx context.Context, o options, log *slog.Logger) (measure.Result, erro
 func (l *load) load(ctx context.Context, log *slog.Logger) (*launch.Loaded, error) {
 	loader, request := launch.Loader{Adapters: launch.Adapters(), Builtins: builtin.All()}, adapters.Request{Logger: log}
 	if l.shape != flow {
-		return loader.Take(ctx, l.Topology, request)
+		return loader.Take(ctx, l.Topology, launch.Selection{Request: request})
 	}
 	request.File = filepath.Join(l.components, "flow.py")
 	loaded, err := loader.Load(ctx, launch.Selection{Request: request, Settings: l.config})

@@ -19,6 +19,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/sys/pace"
 	"github.com/gstorm/gstorm/internal/testkit/porttest"
 	"github.com/gstorm/gstorm/internal/testkit/programtest"
@@ -154,6 +155,9 @@ func inHarness(c *cell) error {
 	var bolts []string
 	var sends []map[string]any
 	for _, component := range c.facts().topology.Components {
+		if strings.HasSuffix(component.ID, plan.ViewSuffix) { // the harness has whole queries
+			continue
+		}
 		if component.Kind == gstorm.BoltKind {
 			bolts = append(bolts, component.ID)
 			continue

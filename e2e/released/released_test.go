@@ -119,3 +119,18 @@ func TestComparisonsOfAReleaseContinue(t *testing.T) {
 		t.Errorf("after the rebuild, the totals are %q:\n%s", got, logged)
 	}
 }
+
+// TestQueriesOfAReleaseKeepTheirOwnViews: the bolt that would share the view has no state, so the queries must not read it.
+func TestQueriesOfAReleaseKeepTheirOwnViews(t *testing.T) {
+	t.Parallel()
+	program, err := programtest.Gstorm()
+	dir := t.TempDir()
+	if err = errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/0.4-views"))); err != nil {
+		t.Fatal(err)
+	}
+	linesOf(t, dir, "sh", "-c", `"$0" run marts.sql --state state && mv later.json sales-2.json && "$0" run marts.sql --state state`, program)
+	const results = `import sqlite3; print(*sqlite3.connect("out.db").execute("SELECT n, cents FROM counts, totals"))`
+	if got := linesOf(t, dir, "python3", "-c", results)[0]; got != "(3, 4320)\n" {
+		t.Errorf("the count and the total are %q", got)
+	}
+}

@@ -74,13 +74,17 @@ func (r *DeadLetters) Letter(stream string, fields gstorm.Fields, t *gstorm.Tupl
 		}
 	}
 	text, err := kept.Text()
+	var signature []string
+	if r.Component.IsSQLFunction() {
+		signature = SignatureOf(r.Component)
+	}
 	now, message := time.Now(), "null"
 	if at != 0 {
 		message = strconv.Quote(time.UnixMilli(at).UTC().Format(time.RFC3339Nano))
 	}
 	return &deadletters.Letter{
 		Component: r.Component.ID, Task: r.ID, Stream: stream, Message: message, Time: at, Storage: deadletters.InList,
-		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause, Signature: SignatureOf(r.Component),
+		Fields: fields, Values: text, Packed: kept.Packed, Failures: 1, First: now, Last: now, Cause: cause, Signature: signature,
 	}, err
 }
 

@@ -71,7 +71,7 @@ func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
 		return nil, fmt.Errorf("bolt %q no longer has the stream %s: %s", c.ID, l.Stream, formerVersion)
 	}
 	signature := SignatureOf(c)
-	if signature == nil {
+	if signature == nil || c.IsSharedView() {
 		signature = SignatureOf(p.Component(in.From)) // a result has the row of its call
 	}
 	if len(signature) > 0 && len(l.Signature) > 0 {

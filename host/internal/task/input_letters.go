@@ -183,6 +183,8 @@ func (t *Task) InputLetter(tuple *gstorm.Tuple, lineage *acker.Lineage, cause *a
 		letter.Signature = redelivery.SignatureOf(from)
 		t.WarnOnce("result letters "+t.Component.ID, 0, "this dead letter has the result of a function, and its replay does not call the function again: "+
 			"if that result is wrong, rebuild the query. Let the function raise an error for such rows, so that they can be replayed")
+	} else if err == nil && from != nil && from.IsSharedView() {
+		letter.Signature = redelivery.SignatureOf(from)
 	}
 	if m := t.ownMessage(lineage); err == nil && m.Replay() && m.Carried {
 		letter.ID, letter.Replays = m.Kept.Letter, m.Kept.Replays+1

@@ -34,7 +34,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 			next: map[*part]*part{}, former: map[*part]*part{}, changed: map[*part]bool{}, forced: map[*part]bool{}, spouts: map[string]string{},
 			upgrades: map[[2]*part]*job.Upgrade{},
 		},
-		Plan: &Plan{Rows: []Row{}, routes: map[string]*transfer{}, ids: map[string]string{}},
+		Plan: &Plan{Rows: []Row{}, routes: map[string]*transfer{}, ids: map[string]string{}, replaced: map[string]bool{}},
 		inv:  inv, version: p, edits: edits, live: live, filled: map[ref]bool{},
 	}
 	for _, o := range d.stored {
@@ -58,6 +58,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 	d.clearViews()
 	for _, o := range d.stored {
 		d.decidePart(o)
+		d.checkHeir(o)
 		d.noteRereads(o)
 		d.warnOfSkippedSteps(o)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/query/sharing"
 	"github.com/gstorm/gstorm/internal/value/trait"
 	"github.com/gstorm/gstorm/stream/window"
 )
@@ -24,12 +25,17 @@ const format = 1
 // rebuildFormat is the format of a description with a rebuild. A version that ignored it would continue with incomplete state.
 const rebuildFormat = 2
 
+// sharedFormat is the format of a description with shared views, and perhaps a rebuild. The state of their readers is incomplete without them.
+const sharedFormat = 3
+
 // description is the stored value state.Description.
 type description struct {
 	Format  int           `json:"format"`
 	Parts   []*part       `json:"components"`
 	Done    []string      `json:"done,omitempty"` // the edits that were applied, see edit.key
 	Rebuild *plan.Rebuild `json:"rebuild,omitempty"`
+	// Shared is not a part of Parts, which describe all queries as whole ones.
+	Shared *sharing.Layout `json:"shared,omitempty"`
 }
 
 // The kinds of parts, other than the names of built-in bolts.

@@ -8,7 +8,7 @@
 //	Make       pairs the stored components with those of the new version (match.go), and decides about each state (decide.go)
 //	Plan       the result for the user, and the conversion of each stored value (convert.go)
 //
-// Queries of standard SQL are compared by their logical plans (queries.go).
+// Queries of standard SQL are compared by their logical plans (queries.go). Which of them share a view is decided last (shared_views.go).
 // State without a description is matched by id.
 //
 // Agents use the plan to refuse an upgrade. Workers convert values as they load them, and the first checkpoint stores the result, so a version

@@ -82,7 +82,7 @@ func (s store) run(t *testing.T, version *plan.Plan) (p *evolve.Plan, next store
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Finish(func(converted *state.Change) { next = append(next, *converted) }); err != nil {
+	if err := p.Finish(func(converted *state.Change, _ bool) { next = append(next, *converted) }); err != nil {
 		t.Fatal(err)
 	}
 	description, _ := p.Description()
@@ -362,7 +362,7 @@ func TestAWindowThatIsEmptyNowMayNotBeAtTheUpgrade(t *testing.T) {
 }
 
 func TestDescriptionsThatCannotBeRead(t *testing.T) {
-	for text, want := range map[string]string{`{"format":3,"components":7}`: "a newer gstorm", `{"format":1,"components":[null]}`: "damaged", `7`: "damaged"} {
+	for text, want := range map[string]string{`{"format":4,"components":7}`: "a newer gstorm", `{"format":1,"components":[null]}`: "damaged", `7`: "damaged"} {
 		if _, err := evolve.Check(planOf(t, filtered()), values(state.Description+"||[]|"+text).each); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
@@ -18,15 +19,36 @@ func (p *Plan) convertLetter(c *state.Change, put func(next *state.Change, used 
 		if id, stays := p.ids[former]; stays {
 			return id
 		}
-		if slices.Contains(slices.Collect(maps.Values(p.ids)), former) { // another component has moved to its id
+		if p.replaced[former] || slices.Contains(slices.Collect(maps.Values(p.ids)), former) { // another component has its id
 			return former + "~removed"
 		}
 		return former
 	}, func(id string) bool { return p.rereads[id] })
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	stays, err := p.inheritLetter(&next, put)
+	if stays {
 		put(&next, true)
 	}
 	return err
+}
+
+// checkHeir keeps the dead letters of a stored bolt from a new bolt that only has its id. If the bolt may have become one of several, the user decides.
+func (d *deciding) checkHeir(o *part) {
+	isGenerated := o.Name == "" || stageSuffix.MatchString(o.ID)
+	if d.next[o] != nil || o.assumed || o.Unused || !isGenerated || d.inv.letters[o.ID] == 0 {
+		return
+	}
+	d.replaced[o.ID] = find(d.fresh, o.ID) != nil
+	var flags []string
+	for _, n := range d.suspects(o) {
+		flags = append(flags, flag(Rename, o.ID+"="+n.ID))
+	}
+	if len(flags) > 1 && d.clearing(ref{component: o.ID}) == nil {
+		d.fail("%s has dead letters, and several bolts of the new version are like it: add %s for the one that is to replay them, or %s for none. "+
+			"Generated ids follow the order in the file; names of steps avoid this", o.ID, strings.Join(flags, " or "), flag(Drop, o.ID))
+	}
 }
 
 // noteRereads records the components that get the rows of a stored spout again, because its offsets are reset.

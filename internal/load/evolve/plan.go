@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/query/sharing"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -49,11 +50,13 @@ type Plan struct {
 	Refusals []string `json:"refusals,omitempty"` // why it must not, each with the flags that resolve it
 
 	rebuildPlan
+	shared      sharedPlan
 	description json.RawMessage
 	current     bool                 // the stored description is the same
 	routes      map[string]*transfer // by stored component
 	ids         map[string]string    // the new id of each stored component that has one
 	rereads     map[string]bool      // see noteRereads
+	replaced    map[string]bool      // see checkHeir
 	foreign     bool
 }
 
@@ -104,8 +107,13 @@ func Check(p *plan.Plan, read func(visit func(*state.Change) error) error) (*Pla
 	return Make(&inv, p)
 }
 
-func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
-	edits, err := editsOf(p.Config)
+func makePlan(stored *Inventory, version *plan.Plan, live bool) (*Plan, error) {
+	edits, err := editsOf(version.Config)
+	if err != nil {
+		return nil, err
+	}
+	inv := stored.withoutViews()
+	p, err := sharing.Whole(version)
 	if err != nil {
 		return nil, err
 	}
@@ -138,6 +146,9 @@ func makePlan(inv *Inventory, p *plan.Plan, live bool) (*Plan, error) {
 	if next.Rebuild != nil {
 		next.Format = rebuildFormat
 	}
+	if next.Shared = made.shareViews(stored, version, live); next.Shared != nil {
+		next.Format = sharedFormat
+	}
 	made.description = encode(next)
 	made.current = bytes.Equal(made.description, encode(before)) && len(pending) == 0 && made.rebuild == nil // a later phase deletes hidden state
 	return made, nil
@@ -150,7 +161,8 @@ func (inv *Inventory) Unchanged(p *plan.Plan) bool {
 	if inv.description == nil || inv.description.Rebuild != nil || err != nil || slices.ContainsFunc(edits, func(e edit) bool { return !slices.Contains(inv.description.Done, e.key) }) {
 		return false
 	}
-	return inv.describes(describe(p)) && !slices.ContainsFunc(p.Components, func(c plan.Component) bool { return inv.needsMigration(&c) })
+	whole, err := sharing.Whole(p)
+	return err == nil && inv.hasViews(p) && inv.describes(describe(whole)) && !slices.ContainsFunc(p.Components, func(c plan.Component) bool { return inv.needsMigration(&c) })
 }
 
 // describes reports whether the stored description has exactly these parts in use.

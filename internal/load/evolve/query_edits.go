@@ -176,15 +176,18 @@ func (d *deciding) prepareView(o *part, t *transfer) {
 }
 
 // Finish calls put with the values that Convert has held back, because they are converted together. It must follow the calls of Convert
-// for all stored values. The new version gets all of them.
-func (p *Plan) Finish(put func(next *state.Change)) error {
+// for all stored values. put is as for Convert.
+func (p *Plan) Finish(put func(next *state.Change, used bool)) error {
+	if err := p.finishMerges(put); err != nil {
+		return err
+	}
 	for _, id := range slices.Sorted(maps.Keys(p.routes)) {
 		t := p.routes[id]
 		if t.whole == nil {
 			continue
 		}
 		err := t.whole.Finish(func(key string, value json.RawMessage) {
-			put(&state.Change{Component: t.to, Key: key, Value: value, Written: t.written})
+			put(&state.Change{Component: t.to, Key: key, Value: value, Written: t.written}, true)
 		})
 		if err != nil {
 			return fmt.Errorf("the state of %s can't be converted: %w: change the query, or add %s", id, err, rebuildChoice(t.to))

@@ -86,6 +86,7 @@ func (p *Plan) Convert(c *state.Change, put func(next *state.Change, used bool))
 	switch of, role, edge := plan.ParseHiddenID(c.Component); {
 	case c.Component == state.Letters:
 		return p.convertLetter(c, put)
+	case p.holdForMerge(c):
 	case c.Component == plan.ProgressComponent:
 		if resumes {
 			put(c, false)

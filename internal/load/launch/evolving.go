@@ -83,8 +83,8 @@ func (e *evolving) Load(f func(*state.Change) error) (uint64, error) {
 	if err != nil {
 		return e.loaded, err
 	}
-	err = e.plan.Finish(func(next *state.Change) {
-		if failed == nil && e.own.Has(next) {
+	err = e.plan.Finish(func(next *state.Change, used bool) {
+		if used && failed == nil && e.own.Has(next) {
 			failed = f(next)
 		}
 	})
@@ -203,7 +203,7 @@ func (e *evolving) conversion() (changes []state.Change, err error) {
 		return err
 	})
 	if err == nil {
-		err = e.plan.Finish(func(next *state.Change) { puts = append(puts, *next) })
+		err = e.plan.Finish(func(next *state.Change, _ bool) { puts = append(puts, *next) })
 	}
 	return append(changes, puts...), err
 }

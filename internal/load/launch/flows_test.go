@@ -120,7 +120,7 @@ func TestFlowsOverBuiltinSpouts(t *testing.T) {
 		b := gstorm.NewBuilder("other")
 		b.BuiltinSpout("source", "generate", map[string]any{"count": 5})
 		b.FileBolt(step, absolute, step).From("source", "", gstorm.Shuffle)
-		other, err := Loader{Adapters: Adapters(), Builtins: builtin.All()}.Take(t.Context(), b.Topology(), adapters.Request{})
+		other, err := Loader{Adapters: Adapters(), Builtins: builtin.All()}.Take(t.Context(), b.Topology(), Selection{Request: adapters.Request{}})
 		if err != nil {
 			t.Fatal(err)
 		}

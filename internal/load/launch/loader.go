@@ -2,6 +2,7 @@ package launch
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -24,6 +25,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/model/typing"
+	"github.com/gstorm/gstorm/internal/query/sharing"
 	"github.com/gstorm/gstorm/stream/sql"
 )
 
@@ -52,6 +54,8 @@ type Loader struct {
 type Selection struct {
 	Request  adapters.Request
 	Settings gstorm.Config // override the configuration of the file
+	// WholeQueries has each query compute its views itself, for callers that feed single components or run them elsewhere.
+	WholeQueries bool
 }
 
 // Loaded is a topology that was loaded, and its open files. The caller closes it after the last task has ended.
@@ -85,14 +89,14 @@ func (l Loader) Load(ctx context.Context, s Selection) (*Loaded, error) {
 	return loaded, err
 }
 
-// Take does the same for a topology that a program has built. It opens the files that components come from, and changes t. r.File
+// Take does the same for a topology that a program has built. It opens the files that components come from, and changes t. The request's File
 // is not used.
-func (l Loader) Take(ctx context.Context, t *gstorm.Topology, r adapters.Request) (*Loaded, error) {
-	session, err := adapters.OpenBuilt(ctx, t, r, l.Adapters)
+func (l Loader) Take(ctx context.Context, t *gstorm.Topology, s Selection) (*Loaded, error) {
+	session, err := adapters.OpenBuilt(ctx, t, s.Request, l.Adapters)
 	if err != nil {
 		return nil, err
 	}
-	return l.inspect(ctx, session, Selection{Request: r})
+	return l.inspect(ctx, session, s)
 }
 
 // inspect completes and validates the topology of a session. After an error the session is closed.
@@ -116,9 +120,15 @@ func (l Loader) inspect(ctx context.Context, session adapters.Session, s Selecti
 	whole := *t                                                        // t keeps only the problems that the file's process has reported
 	_, references := secrets.Check(t)
 	whole.Problems = slices.Concat(whole.Problems, queries, types, problems, references, checkResnapshot(t))
-	return &Loaded{
+	loaded := &Loaded{
 		Selection: s, Session: session, Topology: t, Problems: secrets.Problems(t, whole.Validate(l.Builtins.Outline)), Launches: launches, builtins: l.Builtins,
-	}, nil
+	}
+	if !s.WholeQueries && loaded.Invalid() == nil {
+		if err := sharing.Add(t, l.Builtins.Outline); err != nil {
+			return nil, errors.Join(fmt.Errorf("share the views of SQL: %w", err), session.Close())
+		}
+	}
+	return loaded, nil
 }
 
 // typeOptions converts the options that SQL has in quotes, so that validation, descriptions and workers all see the same values.

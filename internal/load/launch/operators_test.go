@@ -17,7 +17,7 @@ import (
 
 func takeBuilt(t *testing.T, b *gstorm.Builder) *Loaded {
 	t.Helper()
-	l, err := Loader{Adapters: Adapters(), Builtins: builtin.All()}.Take(t.Context(), b.Topology(), adapters.Request{})
+	l, err := Loader{Adapters: Adapters(), Builtins: builtin.All()}.Take(t.Context(), b.Topology(), Selection{Request: adapters.Request{}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/query/sharing"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/service/standing"
 	"github.com/gstorm/gstorm/internal/spill"
@@ -120,7 +122,14 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		if err := evolved.makePlan(survey.Connectors{Context: ctx, Version: p, Builtin: l.builtins.New, Secrets: w.Secrets}); err != nil {
 			return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}
 		}
-		commits, p = evolved, p.WithRebuild(evolved.plan.Rebuild())
+		if p, err = evolved.plan.Wire(p); err == nil {
+			commits, p = evolved, p.WithRebuild(evolved.plan.Rebuild())
+		}
+	} else if slices.ContainsFunc(p.Components, hasUsersCode) { // a shared view would turn on redelivery for these bolts too
+		p, err = sharing.Layout{}.Wire(p)
+	}
+	if err != nil {
+		return nil, &InvalidError{errors.Join(err, w.Secrets.Close())}
 	}
 	w.Worker, err = host.New(host.Options{
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, CostlyCommits: o.CostlyCommits, Traces: o.Traces,
@@ -132,6 +141,10 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}
 	}
 	return w, nil
+}
+
+func hasUsersCode(c plan.Component) bool {
+	return c.Implementation.Type != gstorm.BuiltinImplementation
 }
 
 // dedicate prepares a dedicated process. It returns the command of the guard. Without a guard the components would outlive a process

@@ -30,3 +30,26 @@ func (c *Component) MeasuredSteps() []gstorm.Step {
 	}
 	return c.LoadedSteps
 }
+
+// ViewSuffix follows the name of a view in the id of the bolt that computes it for several queries; see spec/sql.md.
+const ViewSuffix = ".view"
+
+// InlineInputsOption is the option of a bolt sql from which InlineInputs reads.
+const InlineInputsOption = "inline_inputs"
+
+// IsSharedView reports whether the component computes a view for other bolts.
+func (c *Component) IsSharedView() bool {
+	return c.isBuiltin("sql") && strings.HasSuffix(c.ID, ViewSuffix) && c.Config[gstorm.CallSignature] != nil
+}
+
+// InlineInputs returns the inputs that a component has if it reads no view from another bolt.
+func (c *Component) InlineInputs() (inputs []gstorm.Input) {
+	names := Names(c.Implementation.Options[InlineInputsOption])
+	if !c.isBuiltin("sql") || names == nil {
+		return c.Inputs
+	}
+	for ; len(names) >= 2; names = names[2:] {
+		inputs = append(inputs, gstorm.Input{From: names[0], Stream: names[1], Grouping: gstorm.Global})
+	}
+	return inputs
+}

@@ -109,6 +109,25 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 	return p, nil
 }
 
+// Rewired returns a copy of a plan without a rebuild, whose components edit has changed. edit may replace their inputs, implementation and
+// configuration, and returns false to remove one. The tasks keep their ids.
+func (p *Plan) Rewired(edit func(*Component) (keep bool)) (*Plan, error) {
+	next := *p
+	next.Components = nil
+	for _, c := range p.Components {
+		if c.Typed = nil; edit(&c) {
+			next.Components = append(next.Components, c)
+		}
+	}
+	if err := next.connect(); err != nil {
+		return nil, err
+	}
+	next.findTypedInputs()
+	next.order()
+	next.findReloads()
+	return &next, nil
+}
+
 // number assigns the task ids, starting at 1, in the order of the components' ids, like Storm.
 func (p *Plan) number() error {
 	for i := range p.Components {

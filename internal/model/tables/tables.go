@@ -102,6 +102,11 @@ func (g *graph) decideNetChanges(c *gstorm.Component) {
 	}
 }
 
+// OnlyFeedTables returns a function that reports whether nobody sees the single changes of a component, but only a table of them.
+func OnlyFeedTables(t *gstorm.Topology, builtins gstorm.Builtins) func(*gstorm.Component) bool {
+	return newGraph(t, builtins).onlyFeedsTables
+}
+
 func (g *graph) onlyFeedsTables(c *gstorm.Component) bool {
 	seesChanges := func(s subscription) bool {
 		if _, isKeyed := SinkKey(s.to); isKeyed {

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/late"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -24,6 +25,25 @@ import (
 // Builtin is the name of the built-in bolt that runs a query.
 const Builtin = "sql"
 
+// ViewsOption is the option of a bolt sql that has the argument of planner.Plan.ReadViews. ViewOption returns an element of it.
+const ViewsOption = "views"
+
+// ViewOption returns an element of ViewsOption.
+func ViewOption(name string, columns []string) string { return strings.Join(columns, ",") + " " + name }
+
+// ParseViews returns the columns of each view in a value of ViewsOption.
+func ParseViews(option []string) map[string][]string {
+	views := map[string][]string{}
+	for _, element := range option {
+		columns, name, _ := strings.Cut(element, " ")
+		views[name] = strings.Split(columns, ",")
+	}
+	return views
+}
+
+// viewFields are those of the tuples of an operator.ViewWriter.
+var viewFields = []string{"changes", "row"}
+
 // truncatedPartition is the field in which postgres_changes says that a truncate has left other partitions alone.
 const truncatedPartition = "truncated_partition"
 
@@ -36,6 +56,8 @@ func Definitions() []catalog.Definition {
 		Options: []catalog.Option{
 			{Name: "sql", Type: catalog.Texts, Required: true, Doc: "the declarations of the tables and views, then the query"},
 			{Name: retypedOption, Type: catalog.Texts, Doc: "the statements of `sql` with other types for the columns of undeclared files, or with reordered joins. They are run instead, unless there is state of those in `sql`"},
+			{Name: ViewsOption, Type: catalog.Texts, Doc: "the views that it reads from [other bolts](spec/sql.md#shared-views), each as the ids of its columns, a space and its name"},
+			{Name: plan.InlineInputsOption, Type: catalog.Texts, Doc: "with `views`: the component and the stream of each input that it has if it computes these views itself"},
 			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
 		},
 		Streams: []catalog.Stream{
@@ -67,9 +89,15 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	if v.Int("stage") >= len(p.Stages) {
 		return catalog.Made{}, fmt.Errorf("option stage: the query has %d calls of functions", len(p.Stages)-1)
 	}
+	views := ParseViews(v.Texts(ViewsOption))
+	if err := readViews(p, views); err != nil {
+		return catalog.Made{}, fmt.Errorf("option %s: %w", ViewsOption, err)
+	}
 	number := (v.Int("stage") + len(p.Stages) - 1) % len(p.Stages)
 	stage, fields := p.Stages[number], []string{"arguments", "row"}
-	if stage.Call == nil {
+	if p.Shared != "" {
+		fields = viewFields
+	} else if stage.Call == nil {
 		fields = nil
 		for _, c := range p.Columns {
 			fields = append(fields, c.Name)
@@ -79,11 +107,12 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		}
 	}
 	var atArrival []string
-	if planAtArrival(statements, p) != nil {
+	if len(views) == 0 && planAtArrival(statements, p) != nil {
 		atArrival = statements
 	}
 	made := catalog.Made{Outline: catalog.OnDefault(fields...), NewBolt: func() gstorm.Bolt {
 		own, _ := replan(statements) // it has worked above
+		_ = readViews(own, views)
 		q := &query{plan: own, stage: own.Stages[number]}
 		q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context)
 		q.flow.Observe()
@@ -112,8 +141,21 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	return made, errors.Join(errs...)
 }
 
+func readViews(p *planner.Plan, views map[string][]string) error {
+	switch {
+	case len(views) == 0:
+		return nil
+	case len(p.Stages) > 1:
+		return errors.New("a query that calls functions computes its views itself")
+	}
+	return p.ReadViews(views)
+}
+
 // inputFields returns the fields of a tuple that make a row of an input, and last the operation of a change.
 func inputFields(in planner.Input) (fields []string) {
+	if in.View != "" {
+		return viewFields
+	}
 	if in.Table == nil {
 		return []string{"result", "row"}
 	}

@@ -25,6 +25,7 @@ type keeper struct {
 	policy *late.Policy // nil: the host has none
 	tables lookupTables
 	latest time.Time // the highest event time so far
+	writer operator.ViewWriter
 
 	former       []string // the statements for state of firstFormat; nil: the plan is theirs
 	atArrival    []string // the statements for state whose conditions do not follow the clock; nil: the plan is theirs, or can't be replaced
@@ -218,6 +219,11 @@ func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Colle
 
 // Export implements parallel.Query.
 func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64, values []any, deletes bool)) {
+	if k.plan.Shared != "" {
+		k.writer.Updating = k.plan.Updating
+		k.writer.Write(changes, func(values []any, deletes bool) { emit(at, values, deletes) })
+		return
+	}
 	if k.stage.Call == nil && k.plan.Updating {
 		operations(changes, k.plan.Key, func(row value.Row, operation any) { emit(at, k.exported(row, operation), operation == "delete") })
 		return

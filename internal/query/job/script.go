@@ -2,6 +2,8 @@
 package job
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +27,10 @@ const setReorder = "SET '" + reorderOption + "' = 'true'"
 // shownOption is the setting by which an excerpt has Environment.Presented, with Final as its value. Scripts can't set it.
 const shownOption = "shown"
 
+// sharedOption is the setting by which an excerpt is that of planner.NewShared, for the view that its last statement declares. Its value has
+// the places of the columns, or is "all". Scripts can't set it.
+const sharedOption = "shared"
+
 // script has the declarations that a script has made so far. Its methods call syntax.Fail.
 type script struct {
 	text    string
@@ -39,6 +45,8 @@ type script struct {
 	parallelism int
 	// shown and final are for planner.NewShown.
 	shown, final bool
+	// shared is the value of sharedOption; "": it is not set.
+	shared string
 }
 
 type declaration struct {
@@ -214,6 +222,10 @@ func (s *script) planWith(statement *syntax.Statement, reorder bool) *planner.Pl
 			into = t.Table
 		}
 		p, err = planner.New(&s.catalog, insert.Query, into, insert.Columns)
+	case statement.View != nil && s.shared != "":
+		var places []int
+		_ = json.Unmarshal([]byte(s.shared), &places) // "all" leaves nil
+		p, err = planner.NewShared(&s.catalog, strings.ToLower(statement.View.Name.Text), places)
 	case statement.View != nil:
 		whole := &syntax.Select{Items: []syntax.Item{{Expr: &syntax.Expr{Kind: syntax.Star, At: statement.At}}}, From: &syntax.From{Table: []syntax.Name{statement.View.Name}}}
 		p, err = planner.NewView(&s.catalog, &syntax.Query{At: statement.At, Select: whole}, statement.View.Name.At, Operation)
@@ -302,31 +314,61 @@ type release struct{ uncorrected, atArrival bool }
 func replanAs(statements []string, as release) (p *planner.Plan, err error) {
 	s := newScript(strings.Join(statements, ";\n"))
 	s.catalog.Uncorrected, s.catalog.AtArrival = as.uncorrected, as.atArrival
-	parsed, err := syntax.Parse(s.text)
+	parsed, err := s.redeclare()
 	if err != nil {
 		return nil, err
 	}
 	err = syntax.Catch(func() {
-		for i, statement := range parsed {
-			if set := statement.Set; set != nil && set.Name.Text == shownOption {
-				s.shown, s.final = true, set.Value == "true"
-				continue
-			}
-			var traits planner.Table
-			if t := statement.Table; t != nil {
-				s.inherit(t)
-				o := optionsOf(t)
-				traits = planner.Table{Changes: o.take("changes") == true, Inferred: o.take("inferred") == true, Bounded: o.take("bounded") == true}
-			}
-			if s.declare(statement, traits); i == len(parsed)-1 && isQuery(statement) {
-				p = s.plan(statement)
-			}
-		}
-		if p == nil {
+		if len(parsed) == 0 {
 			syntax.Fail(0, "the last statement is no query")
 		}
+		last := parsed[len(parsed)-1]
+		if isSharedView := last.View != nil && s.shared != ""; !isQuery(last) && !isSharedView {
+			syntax.Fail(0, "the last statement is no query")
+		}
+		p = s.plan(last)
 	})
 	return p, err
+}
+
+// redeclare makes the declarations of a script that is an excerpt, and returns its statements.
+func (s *script) redeclare() ([]*syntax.Statement, error) {
+	parsed, err := syntax.Parse(s.text)
+	if err != nil {
+		return nil, err
+	}
+	return parsed, syntax.Catch(func() {
+		for _, statement := range parsed {
+			switch set := statement.Set; {
+			case set != nil && set.Name.Text == shownOption:
+				s.shown, s.final = true, set.Value == "true"
+			case set != nil && set.Name.Text == sharedOption:
+				s.shared = fmt.Sprint(set.Value)
+			case statement.Table != nil:
+				s.inherit(statement.Table)
+				o := optionsOf(statement.Table)
+				s.declare(statement, planner.Table{Changes: o.take("changes") == true, Inferred: o.take("inferred") == true, Bounded: o.take("bounded") == true})
+			default:
+				s.declare(statement, planner.Table{})
+			}
+		}
+	})
+}
+
+// SharedExcerpt returns the statements of a bolt that computes a view for others, given those of a query that names the view. places are
+// as in planner.NewShared.
+func SharedExcerpt(statements []string, view string, places []int) (excerpt []string, err error) {
+	s := newScript(strings.Join(statements, ";\n"))
+	parsed, err := s.redeclare()
+	i := slices.IndexFunc(parsed, func(d *syntax.Statement) bool { return d.View != nil && strings.EqualFold(d.View.Name.Text, view) })
+	if err != nil || i < 0 {
+		return nil, cmp.Or(err, fmt.Errorf("there is no view %s", view))
+	}
+	if s.shared = "all"; places != nil {
+		s.shared = strings.Join(strings.Fields(fmt.Sprint(places)), ",")
+	}
+	err = syntax.Catch(func() { excerpt = s.excerpt(parsed[i], s.plan(parsed[i])) })
+	return slices.Insert(excerpt, 0, fmt.Sprintf("SET '%s' = '%s'", sharedOption, s.shared)), err
 }
 
 func isQuery(s *syntax.Statement) bool {

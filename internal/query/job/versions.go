@@ -116,6 +116,27 @@ func (v *Version) open() (*keeper, error) {
 	return &keeper{query: q, converts: true, retyped: retypedFormat(v.Statements)}, nil
 }
 
+// State is the state of a version in memory, for a conversion.
+type State struct {
+	Plan *planner.Plan
+	Flow *operator.Flow
+	// Restore and Save are those of gstorm.Keeper.
+	Restore func(key string, stored json.RawMessage) error
+	Save    func(put func(key string, value json.RawMessage)) error
+}
+
+// NewState returns the empty state of a version that computes all its views itself.
+func (v *Version) NewState() (*State, error) {
+	k, err := v.open()
+	if err != nil {
+		return nil, err
+	}
+	return &State{k.plan, k.flow, k.RestoreState, k.SaveState}, nil
+}
+
+// NewPlan makes the plan that a version describes.
+func (v *Version) NewPlan() (*planner.Plan, error) { return v.replan() }
+
 // packedWidths returns planner.Plan.PackedWidths, which stored plans lack; nil if the statements are no longer valid.
 func (v *Version) packedWidths() []int {
 	p, err := v.replan()

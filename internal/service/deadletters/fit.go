@@ -42,7 +42,7 @@ func OutlineOfRun(p *plan.Plan, checkpoints bool) Outline {
 		for id, stream := range c.Outputs {
 			s.Streams[id] = len(stream.Fields)
 		}
-		for _, in := range c.Inputs {
+		for _, in := range slices.Concat(c.Inputs, c.InlineInputs()) { // the stored state decides which it has
 			if source := p.Component(in.From); (writes || s.Rejects || c.HasTimers()) && source != nil {
 				s.Streams[InputStream(in.From, in.StreamID())] = len(source.Outputs[in.StreamID()].Fields)
 			}

@@ -311,7 +311,7 @@ func (j *Journal) Seal(now int64, add func(state.Change)) (err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for id := range j.unsealed {
-		change := state.Change{Component: state.Letters, Key: `["` + id + `"]`, Written: now}
+		change := state.Change{Component: state.Letters, Key: keyOf(id), Written: now}
 		j.unpublished[id] = nil
 		if l := j.letters[id]; l != nil {
 			if change.Value, err = encodeStored(l); err != nil {

@@ -2,6 +2,8 @@ package deadletters
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -53,6 +55,29 @@ func Rename(value json.RawMessage, newID func(component string) string, rereads 
 		l.LeftOver, l.Asked, l.Replays = true, false, l.Replays+1 // a request in the list is for the former number of replays
 	}
 	return encodeStored(l)
+}
+
+// CopyTo returns a value of state.Letters as that of a letter of another component, with an ID of its own, and its key.
+func CopyTo(value json.RawMessage, component string) (key string, _ json.RawMessage, err error) {
+	l, err := decodeStored(value)
+	if err != nil {
+		return "", nil, err
+	}
+	hash := sha256.Sum256([]byte(l.ID + component))
+	l.ID, l.Component, l.Asked = hex.EncodeToString(hash[:6]), component, false
+	value, err = encodeStored(l)
+	return keyOf(l.ID), value, err
+}
+
+// keyOf returns the key of a letter in state.Letters.
+func keyOf(id string) string { return `["` + id + `"]` }
+
+// ComponentOf returns the component of a value of state.Letters; "": it is damaged.
+func ComponentOf(value json.RawMessage) string {
+	if l, err := decodeStored(value); err == nil {
+		return l.Component
+	}
+	return ""
 }
 
 // ReplayedBy returns the component that can replay a value of state.Letters; "": none can.

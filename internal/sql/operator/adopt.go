@@ -13,17 +13,7 @@ import (
 // logical.Edit between them. Neither flow may spill. The same state always gives the same entries.
 func (f *Flow) Adopt(old *Flow, layouts []logical.Layout) error {
 	return value.Catch(func() {
-		before := old.stateful()
-		for i, n := range f.stateful() {
-			a := adoption{Layout: layouts[i], old: before[i], node: n, from: before[i].roles(), to: n.roles()}
-			if sessions, is := n.Operator.(*Sessions); is && sessions.Into != nil {
-				a.Aggregates = layouts[i+1].Aggregates
-			}
-			a.adoptPanes(old.context)
-			a.adoptTables()
-			a.adoptTTL()
-			f.store.Commit()
-		}
+		f.adoptNodes(f.stateful(), old, layouts)
 		tables := f.Tables()
 		for _, s := range old.Tables() {
 			if i := slices.IndexFunc(tables, func(t Stored) bool { return t.ID == s.ID }); i >= 0 && s.ID < idsPerOperator && s.table != old.corrections {
@@ -31,6 +21,35 @@ func (f *Flow) Adopt(old *Flow, layouts []logical.Layout) error {
 			}
 		}
 	})
+}
+
+// AdoptView gives the operators from a node down the state of a flow that has computed their view for several queries. layouts are
+// those of the logical.Edit from that flow's plan to the node's. Neither flow may spill, and the view must have no error rows.
+func (f *Flow) AdoptView(top *Node, view *Flow, layouts []logical.Layout) error {
+	nodes := slices.DeleteFunc(f.stateful(), func(n *Node) bool {
+		for n != nil && n != top {
+			n = n.parent
+		}
+		return n == nil
+	})
+	c := f.context
+	c.Now, c.sequence, f.opened = max(c.Now, view.context.Now), max(c.sequence, view.context.sequence), f.opened || view.opened
+	return value.Catch(func() { f.adoptNodes(nodes, view, layouts) })
+}
+
+// adoptNodes converts the state of all operators of the old flow to that of some nodes.
+func (f *Flow) adoptNodes(nodes []*Node, old *Flow, layouts []logical.Layout) {
+	before := old.stateful()
+	for i, n := range nodes {
+		a := adoption{Layout: layouts[i], old: before[i], node: n, from: before[i].roles(), to: n.roles()}
+		if sessions, is := n.Operator.(*Sessions); is && sessions.Into != nil {
+			a.Aggregates = layouts[i+1].Aggregates
+		}
+		a.adoptPanes(old.context)
+		a.adoptTables()
+		a.adoptTTL()
+		f.store.Commit()
+	}
 }
 
 // adoption converts the state of one operator.
@@ -222,6 +241,7 @@ func (a *adoption) adoptGroups(g *Group) {
 			g.seen.Put(group+distinct, value.Row{bits})
 		}
 	})
+	a.move(waitingRole, unchanged)
 	a.adoptGroupsOf(mainRole, g)
 	if g.Revisable {
 		a.adoptGroupsOf(closedRole, g)
@@ -232,7 +252,7 @@ func (a *adoption) adoptGroupsOf(r role, g *Group) {
 	a.each(r, func(key, _ string, stored value.Row) {
 		e := value.Row{stored[groupRows], arranged(stored[groupKey], a.Key), arranged(stored[groupAccumulators], a.Aggregates), stored[groupResult]}
 		switch emitted, computed := stored[groupResult].([]any); {
-		case computed && g.Windowed: // its accumulators may have late rows that the result lacks
+		case computed && (g.Windowed || g.stale.Get(key) != nil): // its accumulators may have rows that the result lacks
 			e[groupResult] = slices.Concat(e[groupKey].([]any), arranged(emitted[len(a.Key):], a.Aggregates))
 		case computed:
 			e[groupResult] = g.appendRow(value.Row{}, key, e)

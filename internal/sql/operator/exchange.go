@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"encoding/base64"
 	"encoding/binary"
 	"hash/crc32"
 	"slices"
@@ -60,6 +61,109 @@ func (p *Partitioning) suffix(row value.Row) string {
 }
 
 func hashKey(hash uint16) string { return string(binary.BigEndian.AppendUint16(nil, hash)) }
+
+// ViewRows reads the rows of a view that another bolt computes. Its input has the values of a ViewWriter.
+type ViewRows struct {
+	// Places has for each column its place in the view's rows; -1: it is null, because the query does not read it.
+	Places []int
+	// Width is the number of the view's columns.
+	Width int
+
+	whole  value.Row
+	memory box.Slab[byte]
+}
+
+// viewBlock is the size of the memory blocks for the rows of views.
+const viewBlock = 16 << 10
+
+// Apply implements Operator.
+func (v *ViewRows) Apply(c *Context, _ int, tuples []Change) []Change {
+	changes := c.room(2)
+	for _, tuple := range tuples {
+		text, isRow := tuple.Row[1].(string)
+		if !isRow {
+			text, _ = tuple.Row[0].(string)
+		}
+		stored := v.memory.Take(base64.StdEncoding.DecodedLen(len(text)), viewBlock)
+		size, err := base64.StdEncoding.Decode(stored, box.Bytes(text))
+		if err != nil {
+			value.Fail("a row of the view is damaged")
+		}
+		for encoded := value.ViewOf(box.View(stored[:size])); encoded.More(); {
+			sign := 1
+			if !isRow {
+				sign = int(encoded.Int())
+			}
+			if encoded.Row() != v.Width {
+				value.Fail("the view has other columns than when it has computed this row: rebuild the query")
+			}
+			v.whole = slices.Grow(v.whole[:0], v.Width)[:v.Width]
+			encoded.Values(v.whole, &c.Values)
+			changes = append(changes, Change{v.arranged(c), sign})
+		}
+	}
+	return consolidate(changes)
+}
+
+func (v *ViewRows) arranged(c *Context) value.Row {
+	row := c.row(len(v.Places))
+	for i, place := range v.Places {
+		switch {
+		case place < 0:
+			row[i] = nil
+		case c.KeepsValues:
+			row[i] = value.Own(v.whole[place])
+		default:
+			row[i] = v.whole[place]
+		}
+	}
+	return row
+}
+
+// ViewWriter encodes the result of a view for ViewRows. The strings are base64, because checkpoints and dead letters take them as JSON.
+type ViewWriter struct {
+	// Updating is set if rows of the view can be retracted.
+	Updating bool
+
+	stored []byte
+	memory box.Slab[byte]
+	values [2]any
+}
+
+// mostViewChanges limits the changes in one tuple.
+const mostViewChanges = 1000
+
+// Write calls emit with the two values of each tuple for the changes of one step; it must not keep the slice. A view that only appends has
+// null and a row. Otherwise a tuple has the whole step and null, so that each key of the view stays unique for its readers. A larger step
+// achieves that by sending its retractions first.
+func (w *ViewWriter) Write(changes []Change, emit func(values []any, deletes bool)) {
+	if !w.Updating {
+		for _, change := range changes {
+			w.stored = value.AppendRow(w.stored[:0], change.Row)
+			w.values = [2]any{nil, w.text()}
+			emit(w.values[:], false)
+		}
+		return
+	}
+	isSplit := len(changes) > mostViewChanges
+	if isSplit {
+		changes = slices.SortedStableFunc(slices.Values(changes), func(a, b Change) int { return a.Sign - b.Sign })
+	}
+	for part := range slices.Chunk(changes, mostViewChanges) {
+		w.stored = w.stored[:0]
+		for _, change := range part {
+			w.stored = AppendChange(w.stored, change)
+		}
+		w.values = [2]any{w.text(), nil}
+		emit(w.values[:], isSplit && part[0].Sign < 0)
+	}
+}
+
+func (w *ViewWriter) text() string {
+	text := w.memory.Take(base64.StdEncoding.EncodedLen(len(w.stored)), viewBlock)
+	base64.StdEncoding.Encode(text, w.stored)
+	return box.View(text)
+}
 
 // owns reports whether this task has the partition with the key of so many values.
 func (c *Context) owns(key string, values int) bool {

@@ -72,6 +72,7 @@ type Context struct {
 
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them
+	readsLate       bool     // see Flow.SetReadsLate
 	pacer           pacer
 	revisited       int64 // how many stored rows the retractions in joins have met
 
@@ -152,6 +153,10 @@ type Node struct {
 	Unhashed []int
 	// RightFirst has time pass for its right input before its left one.
 	RightFirst bool
+	// View is the name of the view whose last operator with state this is; "": none.
+	View string
+	// Replaced is the number of nodes with state that a leaf of ViewRows stands for.
+	Replaced int
 	// Number is its place in Shard.Nodes.
 	Number int
 	// Tolerance is nil if a row that it can't compute fails its whole step.
@@ -239,7 +244,7 @@ func (f *Flow) link(n *Node) {
 	n.Number = len(f.nodes)
 	if n.Number > 0 {
 		before := f.nodes[n.Number-1]
-		n.statefulBefore = before.statefulBefore
+		n.statefulBefore = before.statefulBefore + before.Replaced
 		if before.Kind().Stateful() {
 			n.statefulBefore++
 		}

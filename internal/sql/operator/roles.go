@@ -262,10 +262,10 @@ func (f *Flow) stateful() []*Node {
 }
 
 func (f *Flow) eachRole(visit func(n *Node, r role, s Stored)) {
-	for i, n := range f.stateful() {
+	for _, n := range f.stateful() {
 		for r, s := range n.roles() {
 			if s.table != nil {
-				s.ID = (i+1)*idsPerOperator + r
+				s.ID = (n.statefulBefore+1)*idsPerOperator + r
 				visit(n, role(r), s)
 			}
 		}
@@ -303,7 +303,7 @@ func (f *Flow) Tables() []Stored {
 // Stateless reports whether the result of an operator depends only on its current row.
 func Stateless(o Operator) bool {
 	switch o.(type) {
-	case Pass, *Project, *Filter, *Expand, *Windows, *Map, *Check:
+	case Pass, *Project, *Filter, *Expand, *Windows, *Map, *Check, *ViewRows:
 		return true
 	}
 	return false

@@ -62,7 +62,12 @@ func noteClause(n *operator.Node, name string, terms ...*term) {
 
 // Logical returns the plan up to the end of a stage as plain values. It has the ids of that stage's tables if flow, which runs it, is not nil.
 func (p *Plan) Logical(stage int, flow *operator.Flow) *logical.Plan {
-	d := &describing{canon: canon{columns: map[*column]string{}, terms: map[*term]string{}}, plan: p, counts: map[logical.Kind]int{}}
+	if p.Shared != "" {
+		described := p.LogicalOf(p.Stages[0].Root)
+		described.Corrected = p.Corrected
+		return described
+	}
+	d := p.newDescribing()
 	if flow != nil {
 		d.tables = flow.TableIDs()
 	}
@@ -85,6 +90,10 @@ type describing struct {
 	plan   *Plan
 	counts map[logical.Kind]int
 	tables map[*operator.Node]map[string]int
+}
+
+func (p *Plan) newDescribing() *describing {
+	return &describing{canon: canon{columns: map[*column]string{}, terms: map[*term]string{}}, plan: p, counts: map[logical.Kind]int{}}
 }
 
 func (d *describing) describe(n *operator.Node, stage int) *logical.Node {

@@ -197,6 +197,8 @@ func (s *Stage) resultKey() []int {
 	switch {
 	case s.Call != nil:
 		return nil
+	case s.plan.Shared != "": // its readers need the order of its steps
+		return []int{}
 	case s.plan.Key != nil || !s.plan.Updating:
 		return s.plan.Key
 	}
@@ -221,6 +223,29 @@ func (p *Plan) ReadsOrder() (reads bool) {
 		})
 	}
 	return reads || p.ReadsWatermark || p.overwrites
+}
+
+// ArrivalReaders returns the nodes of a plan's only stage whose final result can depend on the order in which rows arrive at the leaves below them.
+// Unlike ReadsOrder, it assumes that the changes of each row stay in order.
+func (p *Plan) ArrivalReaders() (nodes []*operator.Node) {
+	root := p.Stages[0].Root
+	walk(root, 0, func(n *operator.Node, _ int) {
+		var reads bool
+		switch o := n.Operator.(type) {
+		case *operator.Group:
+			reads = slices.ContainsFunc(o.List, isOrdered)
+		case *operator.Top:
+			reads = !o.Retracts
+		case *operator.Analytic:
+			reads = !o.Retracts
+		case *operator.Latest:
+			reads = orderDecides(tree.ColumnsAt(n.Inputs[0], o.Key), n.Inputs[0])
+		}
+		if isOverwritten := n == root && p.overwrites && !p.Updating; reads || isOverwritten {
+			nodes = append(nodes, n)
+		}
+	})
+	return nodes
 }
 
 // isOrdered reports whether an aggregate depends on the order of its values.

@@ -54,6 +54,8 @@ type Plan struct {
 	Store   *operator.Store
 	Context *operator.Context
 
+	// Shared is the view of NewShared, whose result has no Columns; "": the plan is another one.
+	Shared string
 	// Columns are those of the result.
 	Columns []value.Field
 	// Order is the ORDER BY of NewShown. The last Hidden columns are only there for it.
@@ -148,9 +150,12 @@ type Input struct {
 	Stage int // whose calls are answered, if Table is nil
 	// Static is set if lookups wait for the end of the table.
 	Static bool
+	// View is set in place of Table and Stage by Plan.ReadViews. The rows are then those of an operator.ViewWriter.
+	View string
 
-	key    *primaryKey // nil: the table has none
-	passed []*column   // of the row that goes with a call
+	endless bool        // of a View
+	key     *primaryKey // nil: the table has none
+	passed  []*column   // of the row that goes with a call
 }
 
 // planner makes one Plan. Its methods call syntax.Fail.
@@ -380,23 +385,30 @@ func (p *Plan) NeedsTicks() bool { return p.Ticks || p.FollowsClock }
 // addStage ends a stage, and numbers its inputs.
 func (p *planner) addStage(root *operator.Node, call *syntax.Function) {
 	s := &Stage{Root: root, Call: call, plan: p.Plan}
-	walk(root, 0, func(n *operator.Node, _ int) {
-		if len(n.Inputs) > 0 || n.Source < 0 {
-			return
-		}
-		in := p.inputs[n.Source]
-		n.Source = slices.IndexFunc(s.Inputs, func(other Input) bool { return other.Table == in.Table && other.Stage == in.Stage })
-		if n.Source < 0 {
-			n.Source, s.Inputs = len(s.Inputs), append(s.Inputs, in)
-		}
-		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
-	})
+	s.numberInputs(p.inputs)
 	refuseUnsorted(root, p.Order == nil)
 	p.noteLostOrders(root, p.presented && p.shown == nil)
 	s.tolerate(root, nil)
 	p.pace(s, root, false)
 	s.Result = tree.Partition(root, s.resultKey())
 	p.Stages = append(p.Stages, s)
+}
+
+// numberInputs sets Inputs, and the Source of each leaf, which is its place among some inputs so far.
+func (s *Stage) numberInputs(inputs []Input) {
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		if len(n.Inputs) > 0 || n.Source < 0 {
+			return
+		}
+		in := inputs[n.Source]
+		n.Source = slices.IndexFunc(s.Inputs, func(other Input) bool {
+			return other.Table == in.Table && other.Stage == in.Stage && other.View == in.View
+		})
+		if n.Source < 0 {
+			n.Source, s.Inputs = len(s.Inputs), append(s.Inputs, in)
+		}
+		s.Inputs[n.Source].Static = s.Inputs[n.Source].Static || in.Static
+	})
 }
 
 // Reads reports whether the plan uses a column of a table, by its place in the table's Input.
@@ -420,7 +432,9 @@ func walk(n *operator.Node, depth int, visit func(n *operator.Node, depth int)) 
 
 // Stateful reports whether the stage's result depends on more than its current row.
 func (s *Stage) Stateful() (stateful bool) {
-	walk(s.Root, 0, func(n *operator.Node, _ int) { stateful = stateful || !operator.Stateless(n.Operator) })
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		stateful = stateful || !operator.Stateless(n.Operator) || n.Replaced > 0
+	})
 	return stateful || s.plan.ReadsWatermark
 }
 

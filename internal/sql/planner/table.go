@@ -2,11 +2,14 @@ package planner
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
+	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/physical"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/box"
@@ -68,13 +71,19 @@ func rename(r *relation, table string, names []syntax.Name) *relation {
 func (p *planner) named(f *syntax.From, kept limits) *relation {
 	name := strings.ToLower(TableName(f))
 	v := p.with[name]
-	if declared := p.catalog.Views[name]; v == nil && declared != nil {
+	declared := p.catalog.Views[name]
+	isDeclared := v == nil && declared != nil
+	if isDeclared {
 		p.Used[declared], v = true, &view{View: declared}
 	}
 	if v != nil {
 		defer func(with map[string]*view) { p.with = with }(p.with)
 		p.with = v.with
-		return rename(p.query(v.Query, renamed(kept, v.Columns)), "", v.Columns)
+		r := p.query(v.Query, renamed(kept, v.Columns))
+		if isDeclared {
+			physical.MarkView(r.node, name)
+		}
+		return rename(r, "", v.Columns)
 	}
 	t := p.catalog.Tables[name]
 	if t == nil && p.catalog.Find != nil {
@@ -87,6 +96,58 @@ func (p *planner) named(f *syntax.From, kept limits) *relation {
 		syntax.Fail(f.At, "%s can't be read, because its CREATE TABLE has no columns", t.Name.Text)
 	}
 	return p.scan(t, f.At)
+}
+
+// NewShared plans the part of a view that physical.MarkView marks, for queries that read it by Plan.ReadViews. It computes the
+// columns at some places of that node's rows, or all for nil. The error is a *syntax.Error.
+func NewShared(catalog *Catalog, name string, places []int) (*Plan, error) {
+	return planned(catalog, func(p *planner) {
+		uses := physical.Uses(p.named(&syntax.From{Table: []syntax.Name{{Text: name}}}, nil).input(), []string{name})
+		if len(uses) != 1 || len(p.Stages) > 0 {
+			syntax.Fail(0, "the view %s has no state, or calls a function", name)
+		}
+		own := notesOf(uses[0])
+		for place, c := range own.layout {
+			if places == nil || slices.Contains(places, place) {
+				c.need()
+			}
+		}
+		p.Shared, p.Updating = name, own.updating
+		p.addStage(uses[0], nil)
+		p.addDynamicFilters(uses[0], nil)
+	})
+}
+
+// ReadViews has a plan of one stage read some views from other bolts, and numbers its inputs again. views has for each name the
+// logical.Expr.ID of each column of its NewShared. The plan can't be described afterwards. The error is a *syntax.Error.
+func (p *Plan) ReadViews(views map[string][]string) error {
+	s := p.Stages[0]
+	inputs, endless := slices.Clone(s.Inputs), s.endless()
+	for _, use := range physical.Uses(s.Root, slices.Collect(maps.Keys(views))) {
+		reader := &operator.ViewRows{Width: len(views[use.View])}
+		for _, column := range p.LogicalOf(use).Columns {
+			place := slices.Index(views[use.View], column.ID)
+			if column.ID == "" {
+				place = -1
+			} else if place < 0 {
+				return &syntax.Error{Message: "the view " + use.View + " lacks the column " + column.Text}
+			}
+			reader.Places = append(reader.Places, place)
+		}
+		inputs = append(inputs, Input{View: use.View, endless: endless})
+		tree.Cut(use, reader, len(inputs)-1)
+	}
+	s.Inputs = nil
+	s.numberInputs(inputs)
+	return nil
+}
+
+// LogicalOf describes the operators from a node of the plan's only stage down, as if they were a whole query. The columns that nothing
+// reads have no ID.
+func (p *Plan) LogicalOf(n *operator.Node) *logical.Plan {
+	d := p.newDescribing()
+	root := d.describe(n, 0)
+	return &logical.Plan{Semantics: logical.Semantics, Root: root, Columns: d.row(notesOf(n).layout), Updating: notesOf(n).updating}
 }
 
 // scan reads a table.

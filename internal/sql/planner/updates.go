@@ -152,6 +152,9 @@ func (s *Stage) ReportsErrors() bool { return s.tolerant && s.endless() }
 
 func (s *Stage) endless() bool {
 	return slices.ContainsFunc(s.Inputs, func(in Input) bool {
+		if in.View != "" {
+			return in.endless
+		}
 		if in.Table == nil {
 			return s.plan.Stages[in.Stage].endless()
 		}

@@ -202,6 +202,8 @@ type runner struct {
 	edited  bool                 // the topology may have changed
 	refused *evolve.RefusedError // why the last life has not started
 
+	wholeQueries bool // see launch.Selection
+
 	children         *oldJob // starts the processes of the job, and reads its log; nil: it has none
 	interruptsWithin int     // rows of a life; 0: 10 or 150
 
@@ -251,7 +253,7 @@ func (r *runner) must(err error) {
 func (r *runner) workers(topology *gstorm.Topology) (workers []*launch.Worker) {
 	log := slog.New(slog.NewTextHandler(r.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
 	topology.Config = r.config().Merge(topology.Config)
-	loaded, err := launch.Loader{Builtins: builtin.All()}.Take(r.Context(), topology, adapters.Request{Logger: log})
+	loaded, err := launch.Loader{Builtins: builtin.All()}.Take(r.Context(), topology, launch.Selection{Request: adapters.Request{Logger: log}, WholeQueries: r.wholeQueries})
 	r.must(err)
 	r.must(loaded.Invalid())
 	p, err := plan.Build(loaded.Topology, "", nil)

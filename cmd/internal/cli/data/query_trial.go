@@ -55,7 +55,7 @@ func (g *group) testQuery(c *cli.Context, text string, files []string) error {
 		},
 		File: name, Signals: signals, Output: noOutput{},
 		Load: func(ctx context.Context, log *slog.Logger, print func(string)) (*launch.Loaded, error) {
-			return g.loader.Launcher().Take(ctx, topology, adapters.Request{File: name, Logger: log, Print: print})
+			return g.loader.Launcher().Take(ctx, topology, launch.Selection{Request: adapters.Request{File: name, Logger: log, Print: print}, WholeQueries: true})
 		},
 	})
 }

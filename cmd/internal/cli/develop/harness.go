@@ -41,6 +41,7 @@ func (g *group) harness(c *cli.Context) error {
 		_, err := io.Copy(feed, g.env.Stdin)
 		_ = feed.CloseWithError(err)
 	}()
+	s.WholeQueries = true
 	return harness.Serve(ctx, func(ctx context.Context, log *slog.Logger, print func(string)) (*launch.Loaded, error) {
 		return g.loader.Load(ctx, s, log, print)
 	}, calls, g.env.Stdout)

@@ -58,6 +58,7 @@ func (t *trial) print(line string) {
 }
 
 func (t *trial) load(ctx context.Context, s launch.Selection) (*launch.Loaded, error) {
+	s.WholeQueries = true
 	return t.loader.Load(ctx, s, t.options.Logger, t.print)
 }
 

@@ -48,6 +48,7 @@ func (ld *Loader) Pack(c *cli.Context, s launch.Selection, target Target) (_ *Pa
 	if s.Request.File, err = ld.topologyIn(c, s.Request.File); err != nil {
 		return nil, err
 	}
+	s.WholeQueries = target == Storm
 	l, err := ld.Load(c.Context, s, ld.Env.Logger(), func(line string) { _, _ = fmt.Fprintln(ld.Env.Stderr, line) })
 	if err != nil {
 		return nil, err

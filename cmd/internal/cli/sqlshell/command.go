@@ -170,7 +170,7 @@ func (s *shell) run(ctx context.Context, name, text string, declared []string) e
 		},
 		File: name, Signals: signals, Output: output,
 		Load: func(ctx context.Context, log *slog.Logger, print func(string)) (*launch.Loaded, error) {
-			return s.loader.Launcher().Take(ctx, topology, adapters.Request{File: name, Logger: log, Print: print})
+			return s.loader.Launcher().Take(ctx, topology, launch.Selection{Request: adapters.Request{File: name, Logger: log, Print: print}, WholeQueries: true})
 		},
 	})
 }
