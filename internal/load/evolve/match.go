@@ -36,6 +36,7 @@ func (m *matching) run() {
 	for _, spouts := range []bool{true, false} {
 		if !spouts {
 			m.pairQueries()
+			m.pairCalls()
 		}
 		m.stages(func(o *part) bool { return (o.Kind == spoutKind) == spouts && !o.Unused })
 		for _, alike := range []test{sameName, func(o, n *part) bool { return mayMove(o, n) && identical(o, n) }} {

@@ -12,8 +12,10 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/sys/durable"
 	"github.com/gstorm/gstorm/internal/sys/replacefile"
+	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
 
@@ -43,9 +45,25 @@ func (d Directory) Create(path string) (h *Header, err error) {
 				return err
 			}
 		}
-		return WriteFile(path, h, values)
+		dropped, err := deadletters.DroppedKeys(string(d), topology)
+		if err != nil {
+			return err
+		}
+		return WriteFile(path, h, without(dropped, values))
 	})
 	return h, err
+}
+
+// without returns values without the dead letters that have some keys.
+func without(letters map[string]bool, values Values) Values {
+	return func(visit func(*state.Change) error) error {
+		return values(func(c *state.Change) error {
+			if c.Component == state.Letters && letters[c.Key] {
+				return nil
+			}
+			return visit(c)
+		})
+	}
 }
 
 // Files returns the files of the savepoints.

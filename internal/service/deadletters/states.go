@@ -19,6 +19,24 @@ const BucketFile = "dead-letters"
 // OfState returns the list of a topology, by name, in its state directory.
 func OfState(dir, topology string) *List { return In(dir, topology) }
 
+// DroppedKeys returns the keys in state.Letters of the letters that a user has dropped since the last checkpoint in a directory, which may be
+// the copy of a bucket.
+func DroppedKeys(dir, topology string) (keys map[string]bool, err error) {
+	keys = map[string]bool{}
+	for _, list := range []*List{OfState(dir, topology), At(filepath.Join(dir, BucketFile))} {
+		entries, err := list.Entries()
+		if err = errors.Join(err, list.Close()); err != nil {
+			return nil, err
+		}
+		for i := range entries {
+			if entries[i].Dropped {
+				keys[keyOf(entries[i].ID)] = true
+			}
+		}
+	}
+	return keys, nil
+}
+
 // NoteState makes States return a directory, and forgets those that are gone.
 func NoteState(dir, topology string) error {
 	dir, err := filepath.Abs(dir)

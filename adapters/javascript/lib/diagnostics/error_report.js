@@ -42,7 +42,9 @@ function text(thrown) {
 
 /** @param {unknown} thrown */
 function className(thrown) {
-  return thrown instanceof Error ? thrown.name || thrown.constructor.name : typeof thrown;
+  if (!(thrown instanceof Error)) return typeof thrown;
+  const inheritsName = !thrown.name || thrown.name === "Error"; // as a subclass does that sets none
+  return inheritsName ? thrown.constructor.name || "Error" : thrown.name;
 }
 
 /** @param {unknown} thrown */

@@ -106,10 +106,13 @@ func (o ownLetters) work(name, what string, choice stats.LetterChoice) (done int
 		if !choice.All && choice.IDs == nil {
 			choice.IDs = leftOverIn(lists)
 		}
+		if states := statesWithLetters(lists); choice.All && len(states) > 1 {
+			return fmt.Errorf("several states have dead letters of %s: choose one with --state (%s)", name, strings.Join(states, ", "))
+		}
 		if what == "replay" {
 			done, err = o.replay(lists, choice)
 		} else {
-			done, err = drop(name, lists, choice)
+			done, err = drop(lists, choice)
 		}
 		return err
 	})
@@ -127,16 +130,16 @@ func leftOverIn(lists []*storedList) (ids []string) {
 	return ids
 }
 
-func drop(name string, lists []*storedList, choice stats.LetterChoice) (dropped int, err error) {
-	var states []string
+func statesWithLetters(lists []*storedList) (states []string) {
 	for _, l := range lists {
 		if l.state != "" && len(l.letters) > 0 {
 			states = append(states, l.state)
 		}
 	}
-	if choice.All && len(states) > 1 {
-		return 0, fmt.Errorf("several states have dead letters of %s: choose one with --state (%s)", name, strings.Join(states, ", "))
-	}
+	return states
+}
+
+func drop(lists []*storedList, choice stats.LetterChoice) (dropped int, err error) {
 	for _, l := range lists {
 		n, err := l.Drop(choice)
 		if dropped += n; err != nil {
@@ -147,7 +150,7 @@ func drop(name string, lists []*storedList, choice stats.LetterChoice) (dropped 
 }
 
 func (o ownLetters) replay(lists []*storedList, choice stats.LetterChoice) (asked int, err error) {
-	hasState := slices.ContainsFunc(lists, func(l *storedList) bool { return l.state != "" && len(l.letters) > 0 })
+	hasState := len(statesWithLetters(lists)) > 0
 	named, skipped, mayRepeat := map[string]bool{}, 0, false
 	for _, id := range choice.IDs {
 		named[id] = true

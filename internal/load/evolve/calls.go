@@ -1,0 +1,61 @@
+package evolve
+
+import (
+	"slices"
+	"strings"
+)
+
+// The ids of a query's stages and functions have their places in the script, so they change when a query or a branch of UNION is added before
+// them. A waiting call that kept its id would continue in the other query.
+
+// pairCalls pairs the functions of SQL by the rows that they get, and with them the stages without state around them.
+func (m *matching) pairCalls() {
+	isFunction := func(o *part) bool { return !o.Unused && stageBefore(m.stored, o) != nil }
+	sameRows := func(o, n *part) bool {
+		before, now := stageBefore(m.stored, o), stageBefore(m.fresh, n)
+		_, called := splitCall(o.ID)
+		_, calls := splitCall(n.ID)
+		return now != nil && called == calls && before.Query.Plan.Explain(false) == now.Query.Plan.Explain(false) &&
+			slices.EqualFunc(before.Query.Tables, now.Query.Tables, m.sameTable)
+	}
+	sameText := func(o, n *part) bool {
+		return lastStatement(stageBefore(m.stored, o)) == lastStatement(stageBefore(m.fresh, n))
+	}
+	sameTarget := func(o, n *part) bool { return resultName(o.ID) == resultName(n.ID) }
+	for _, alike := range []test{sameText, sameTarget} {
+		for _, o := range m.unique(isFunction, func(o, n *part) bool { return sameRows(o, n) && alike(o, n) }) {
+			n := m.next[o]
+			m.pairStateless(stageBefore(m.stored, o), stageBefore(m.fresh, n))
+			m.pairStateless(find(m.stored, lastStage(o.ID)), find(m.fresh, lastStage(n.ID)))
+		}
+	}
+}
+
+// stageBefore returns the stage of a query that calls a function; nil: the part is no function of SQL.
+func stageBefore(parts []*part, function *part) *part {
+	id, name := splitCall(function.ID)
+	if stage := find(parts, id); name != "" && stage != nil && stage.Query != nil {
+		return stage
+	}
+	return nil
+}
+
+// splitCall returns the id of the stage and the name in the id of a function of SQL; name is "" for another id.
+func splitCall(id string) (stage, name string) {
+	match := stageSuffix.FindStringSubmatch(id)
+	if match == nil {
+		return id, ""
+	}
+	return strings.TrimSuffix(id, match[1]), match[1]
+}
+
+func lastStatement(stage *part) string {
+	return strings.Join(stage.Query.Statements[max(len(stage.Query.Statements)-1, 0):], "")
+}
+
+// pairStateless pairs two parts, which may be nil, unless one has state or a pair.
+func (m *matching) pairStateless(o, n *part) {
+	if o != nil && n != nil && m.next[o] == nil && m.former[n] == nil && !o.keeps() && !n.keeps() {
+		m.pair(o, n)
+	}
+}
