@@ -139,7 +139,7 @@ const (
 	TimeLateness = "gstorm.time.lateness.secs"
 	// TimeLatenessWindows is how many closed windows, one for each key, a task keeps for that.
 	TimeLatenessWindows = "gstorm.time.lateness.windows"
-	// TimeRevises says when a bolt emits the result of a window again: "after-end", "filtered", "when-late" or "always". With "guarded" it never does, and refuses rows that would make a second result. gstorm sets it.
+	// TimeRevises says when a bolt emits the result of a window again: "after-end", "filtered", "when-late" or "always". With "guarded" it never does, and refuses rows that would make a second result. "upstream" marks a bolt once before such a window. gstorm sets it.
 	TimeRevises = "gstorm.time.revises"
 	// NetChanges has a query emit the net changes of its aggregates, and not each one. gstorm sets it if all consumers keep a table.
 	NetChanges = "gstorm.stream.net.changes"

@@ -65,7 +65,8 @@ type bolt struct {
 	stored  keys.Stored
 	own     bool // the task has its keys for itself
 	periods periods
-	behind  bool // an Advance has stopped early
+	behind  bool         // an Advance has stopped early
+	policy  *late.Policy // nil: no later window takes late tuples
 
 	probe probe.Probe
 }
@@ -73,6 +74,13 @@ type bolt struct {
 func newBolt(by []string, within int64) *bolt {
 	all := keyed.NewObjects(periodCodec)
 	return &bolt{Keeper: all, by: by, periods: periods{within: within, reached: never, lastDue: never, keys: all}}
+}
+
+// SetLateness implements late.Bolt.
+func (b *bolt) SetLateness(p *late.Policy) {
+	if p.Keeps() {
+		b.policy, b.periods.settled = p, &p.Reached
+	}
 }
 
 // Open implements gstorm.Opener.
@@ -95,6 +103,9 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		return err
 	}
 	at := out.EventTime()
+	if b.policy != nil {
+		b.policy.Note(at.UnixMilli(), late.Watermark(out))
+	}
 	values, passes, err := b.periods.add(b.stored.Resolve(key), at.UnixMilli(), late.Watermark(out), b.own, func() ([]any, error) { return t.Decode() })
 	if passes {
 		b.probe.Result(values)

@@ -17,9 +17,12 @@ const never = math.MinInt64
 // time instead would delay each alert by the lag.
 type periods struct {
 	within  int64
-	lag     int64                  // the largest distance of a tuple from its watermark
-	reached int64                  // the bolt's watermark
-	lastDue int64                  // of all tuples that were held
+	lag     int64 // the largest distance of a tuple from its watermark
+	reached int64 // the bolt's watermark
+	lastDue int64 // of all tuples that were held
+	// settled is the time that most tuples have reached, if later windows take late tuples; otherwise nil. The watermark then expires no
+	// pass, because a wrong clock moves it, and a late duplicate would be counted.
+	settled *int64
 	keys    *keyed.Objects[period] // each is due with its first held tuple, or when its last pass expires
 }
 
@@ -38,7 +41,8 @@ type held struct {
 
 // drops reports whether a pass at last drops a tuple. The pass has expired if the tuple's watermark says so.
 func (p *periods) drops(last, at, watermark int64) bool {
-	return last != never && last+p.within > watermark && at < last+p.within && at > last-p.within
+	isValid := last != never && (p.settled != nil || last+p.within > watermark)
+	return isValid && at < last+p.within && at > last-p.within
 }
 
 // add takes a tuple, and reports whether it passes now. watermark is never if it has none. values is called if the tuple is needed. Without wait, no tuple is held.
@@ -109,6 +113,9 @@ func (p *periods) advance(to int64, emit func(at int64, values []any)) (done boo
 		k := &i.Value
 		if len(k.held) > 0 && k.held[0].due == i.At() {
 			p.release(k, emit)
+		} else if wait := p.keptFor(k); wait > 0 {
+			p.keys.Schedule(i, k.dueBefore(to+wait))
+			return
 		} else {
 			k.last = never
 		}
@@ -118,6 +125,22 @@ func (p *periods) advance(to int64, emit func(at int64, values []any)) (done boo
 		p.keys.Changed(i)
 		p.schedule(i)
 	})
+}
+
+// keptFor returns how far the settled time has to advance until no duplicate of a key's last pass can correct a window.
+func (p *periods) keptFor(k *period) int64 {
+	if p.settled == nil {
+		return 0
+	}
+	return min(k.last+2*p.within-*p.settled, 2*p.within)
+}
+
+// dueBefore returns a time, or that of the first held tuple if that is earlier.
+func (k *period) dueBefore(at int64) int64 {
+	if len(k.held) > 0 {
+		return min(at, k.held[0].due)
+	}
+	return at
 }
 
 // release judges the first held tuple of a key, and skips the following ones that are due and dropped. So results keep their order across keys.

@@ -63,7 +63,7 @@ func TestLateTuplesSayHowLateTheyAre(t *testing.T) {
 	}
 	var want []string
 	for _, late := range []string{"10 minutes", "10 minutes", "an hour", "2 days"} {
-		want = append(want, "a tuple came up to "+late+" after its window had closed: raise gstorm.time.lag.secs at its spout by that, "+
+		want = append(want, "a tuple came up to "+late+" late, after its window had closed: raise gstorm.time.lag.secs at its spout by that, "+
 			`or subscribe to the stream "late", which has such tuples`)
 	}
 	if diff := cmp.Diff(want, sink.lost); diff != "" {

@@ -41,6 +41,7 @@ type taskFloor struct {
 func (k *Keeper) AddPolicy(t *report.Reporter, checkpoints bool) *late.Policy {
 	config, revision := t.Component.Config.WithDefaults(), t.Component.Revision()
 	p := &late.Policy{Floor: late.NewFloor(), Revises: revision == rowkind.Always || checkpoints && revision != rowkind.Never}
+	p.Revises = p.Revises || t.Component.PrecedesRevisions()
 	p.Warn = func(message string) { t.WarnOnce(t.Component.ID+message, 0, message) }
 	if k.clock == nil {
 		p.Moves = func(at int64) bool { return progress.Moves(time.Now().UnixMilli(), at) }

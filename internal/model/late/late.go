@@ -115,5 +115,5 @@ func (e *Error) Cause() string {
 	if e.option != "" {
 		advice += ", or use " + e.option
 	}
-	return fmt.Sprintf("%s after %s: %s", e.came, e.after, advice)
+	return fmt.Sprintf("%s late, after %s: %s", e.came, e.after, advice)
 }

@@ -13,13 +13,18 @@ func (c *Component) ToldTime() bool {
 	return c.Kind == gstorm.BoltKind && told && err == nil || c.HasTimers()
 }
 
-// Revision returns gstorm.TimeRevises, with rowkind.Never for rowkind.Guarded.
+// Revision returns gstorm.TimeRevises, with rowkind.Never for rowkind.Guarded and rowkind.Upstream.
 func (c *Component) Revision() rowkind.Revision {
-	if c.IsGuarded() {
+	if c.IsGuarded() || c.PrecedesRevisions() {
 		return rowkind.Never
 	}
 	text, _ := c.Component.Config[gstorm.TimeRevises].(string)
 	return rowkind.Revision(text)
+}
+
+// PrecedesRevisions reports whether gstorm.TimeRevises is rowkind.Upstream.
+func (c *Component) PrecedesRevisions() bool {
+	return c.Component.Config[gstorm.TimeRevises] == string(rowkind.Upstream)
 }
 
 // IsGuarded reports whether gstorm.TimeRevises is rowkind.Guarded.

@@ -22,6 +22,8 @@ type revision struct {
 	steps    map[*gstorm.Component][]string // after the bolt, with the fields of their input that identify a result
 	filters  bool                           // one of the steps does
 	problems gstorm.Problems
+
+	deduplications []*gstorm.Component // before the bolt
 }
 
 func (g *graph) revisionOf(c *gstorm.Component) *revision {
@@ -44,15 +46,17 @@ func (g *graph) revisionOf(c *gstorm.Component) *revision {
 	if allowed == 0 {
 		r.limit(rowkind.AfterEnd, "its allowed lateness is 0")
 	}
-	if step := g.forgetsBefore(c, allowed, map[string]bool{}); step != nil {
+	r.deduplications = g.deduplicationsBefore(c, map[string]bool{})
+	if i := slices.IndexFunc(r.deduplications, func(step *gstorm.Component) bool { return withinOf(step) < allowed }); i >= 0 {
+		step := r.deduplications[i]
 		r.limit(rowkind.AfterEnd, "%s would pass a late duplicate: give it a within of at least %s, or lower %s", step.ID, describeDuration(allowed), gstorm.TimeLateness)
 		r.object(gstorm.Warning, step, "forgets a key while a duplicate would still be counted", "give it a within of at least "+describeDuration(allowed))
 	}
 	return r
 }
 
-// forgetsBefore returns a deduplication upstream of a component that keeps its keys for less than a lateness; nil: there is none.
-func (g *graph) forgetsBefore(c *gstorm.Component, lateness time.Duration, seen map[string]bool) *gstorm.Component {
+// deduplicationsBefore returns the bolts dedupe and once upstream of a component.
+func (g *graph) deduplicationsBefore(c *gstorm.Component, seen map[string]bool) (steps []*gstorm.Component) {
 	for _, in := range c.Inputs {
 		from := g.Component(in.From)
 		if from == nil || seen[from.ID] {
@@ -60,16 +64,17 @@ func (g *graph) forgetsBefore(c *gstorm.Component, lateness time.Duration, seen 
 		}
 		seen[from.ID] = true
 		if name := from.Implementation.Name; from.Implementation.Type == gstorm.BuiltinImplementation && (name == "dedupe" || name == "once") {
-			within, _, _ := gstorm.Config(from.Implementation.Options).Seconds("within") // validation reports an error
-			if cmp.Or(within, defaultWithin) < lateness {
-				return from
-			}
+			steps = append(steps, from)
 		}
-		if step := g.forgetsBefore(from, lateness, seen); step != nil {
-			return step
-		}
+		steps = append(steps, g.deduplicationsBefore(from, seen)...)
 	}
-	return nil
+	return steps
+}
+
+// withinOf returns for how long a deduplication keeps its keys.
+func withinOf(step *gstorm.Component) time.Duration {
+	within, _, _ := gstorm.Config(step.Implementation.Options).Seconds("within") // validation reports an error
+	return cmp.Or(within, defaultWithin)
 }
 
 // defaultWithin is that of the built-in bolt dedupe.
@@ -190,6 +195,11 @@ func (r *revision) apply() {
 	}
 	if !r.corrects() {
 		return
+	}
+	for _, step := range r.deduplications {
+		if step.Implementation.Name == "once" {
+			set(step, gstorm.TimeRevises, string(rowkind.Upstream))
+		}
 	}
 	if r.bolt.Implementation.Name == "sql" { // it emits corrections at ticks, too
 		set(r.bolt, gstorm.TopologyTickFreq, cmp.Or(r.bolt.Config[gstorm.TopologyTickFreq], 1))

@@ -45,6 +45,7 @@ func (k *keeper) SetLateness(p *late.Policy) {
 
 // useLateness gives the flow the policy. It is called again if the restored state brings another flow.
 func (k *keeper) useLateness() {
+	k.flow.SetReadsLate(k.late.IsRead())
 	p := k.policy
 	if p == nil {
 		return

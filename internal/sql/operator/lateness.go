@@ -67,6 +67,9 @@ func (f *Flow) SetLateness(l Lateness) {
 	f.context.lateness, f.context.keeps, f.context.corrects = l, l.Keeps(), l.Corrects()
 }
 
+// SetReadsLate says that the job reads the query's late rows, so that a deduplication leaves them out.
+func (f *Flow) SetReadsLate(reads bool) { f.context.readsLate = reads }
+
 // admits reports whether the windows of a pane take a row. With allowed lateness all of them must, so that it is in all results or in none.
 func (w *Windows) admits(c *Context, in pane) bool {
 	if c.lateness == nil || !w.Timed {

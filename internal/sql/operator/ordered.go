@@ -27,13 +27,23 @@ type Admission int
 
 // The admissions.
 const (
-	AdmitsNever       Admission = iota
-	AdmitsCorrections           // if late rows correct the query's windows
-	AdmitsAlways                // the query has declared a lateness
+	AdmitsNever      Admission = iota
+	AdmitsIfDeclared           // it has a time to live, so it would take their duplicates too; a declared lateness makes it AdmitsAlways
+	AdmitsUnread               // unless the job reads its late rows
+	AdmitsAlways               // the query has declared a lateness
 )
 
+// May reports whether the deduplication can take late rows.
+func (a Admission) May() bool { return a == AdmitsAlways || a == AdmitsUnread }
+
 func (a Admission) holds(c *Context) bool {
-	return a == AdmitsAlways || a == AdmitsCorrections && c.corrects
+	return a == AdmitsAlways || a == AdmitsUnread && !c.readsLate
+}
+
+// passesAtOnce reports whether a deduplication that takes late rows must not hold one. Only the step of a tuple can report it as late, so that
+// includes the rows that a later window may refuse.
+func (s *Sorter) passesAtOnce(c *Context, at int64) bool {
+	return at < s.Clock.Reached(c) || c.lateness != nil && (at < c.lateness.Floor() || c.lateness.Splits(at))
 }
 
 // Apply implements Operator.
@@ -41,7 +51,7 @@ func (s *Sorter) Apply(c *Context, _ int, changes []Change) (late []Change) {
 	admits := s.Late.holds(c)
 	for _, change := range changes {
 		switch at := timeAt(change.Row, s.Time); {
-		case admits && at < s.Clock.Reached(c):
+		case admits && s.passesAtOnce(c, at):
 			late = append(late, change)
 		case admits || !s.Clock.Late(c, s, at):
 			s.Rows.Put(timeKey(at)+keyOf(change.Row, s.Partition)+string(sortKey(s.Then, change.Row))+timeKey(c.Next())+s.Spread.suffix(change.Row), change.Row)

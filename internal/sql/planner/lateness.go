@@ -50,15 +50,16 @@ func (p *planner) reviseJoin(step *operator.Join, r *relation) {
 	}
 }
 
-// admission returns when a deduplication takes late rows. With a time to live alone, it would take their duplicates too.
+// admission returns when a deduplication takes late rows.
 func (p *planner) admission() operator.Admission {
 	switch {
 	case p.catalog.Lateness > 0:
+		p.Lateness = p.catalog.Lateness
 		return operator.AdmitsAlways
 	case p.catalog.TTL > 0:
-		return operator.AdmitsNever
+		return operator.AdmitsIfDeclared
 	}
-	return operator.AdmitsCorrections
+	return operator.AdmitsUnread
 }
 
 // revises reports whether an operator of the stage has the declared lateness.
@@ -83,7 +84,7 @@ func (s *Stage) OffersLateness() (offers bool) {
 		sorter, _ := n.Operator.(*operator.Sorter)
 		deduplicates := sorter != nil && sorter.Late != operator.AdmitsNever
 		sorts = sorts || sorter != nil && !deduplicates
-		offers = offers || deduplicates || group != nil && group.Revisable || join != nil && join.Bounds != nil
+		offers = offers || deduplicates && !sorter.Late.May() || group != nil && group.Revisable || join != nil && join.Bounds != nil
 	})
 	return offers && !sorts && s.plan.Lateness == 0
 }
@@ -142,7 +143,7 @@ func (s *Stage) OrdersByTime() (orders bool) {
 	walk(s.Root, 0, func(n *operator.Node, _ int) {
 		switch o := n.Operator.(type) {
 		case *operator.Sorter:
-			orders = orders || o.Late == operator.AdmitsNever
+			orders = orders || !o.Late.May()
 		case *operator.Sessions:
 			orders = orders || !o.Revises
 		case *operator.Join:

@@ -301,9 +301,6 @@ func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, o
 		fallthrough
 	default:
 		step.TTL = p.partitionTTL(at, partition, "a rank without a window keeps rows for each partition")
-		if step.TTL != nil && step.Late == operator.AdmitsAlways { // it must know a duplicate for as long as that would count
-			step.TTL.Micros = p.catalog.TTL + p.catalog.Lateness
-		}
 		if r.updating && len(partition) == 0 {
 			p.Unbounded = append(p.Unbounded, syntax.Name{At: at, Text: "a rank or LIMIT of rows that update keeps all of them"})
 		}

@@ -63,3 +63,6 @@ const MessageKey = "message key"
 
 // Operation is the field of a change that says whether it is an insert or a delete.
 const Operation = "operation"
+
+// Upstream is Never for a deduplication before windows that late rows correct. It has to know a duplicate for as long as these would count it.
+const Upstream Revision = "upstream"
