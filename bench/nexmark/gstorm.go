@@ -16,8 +16,8 @@ import (
 // answerFile is where gstorm writes the result of a query, relative to its working directory.
 func answerFile(q *query) string { return q.name + ".out.json" }
 
-// writeScripts writes gstorm's script for each query into the directory of the events.
-func writeScripts(data string) error {
+// writeScripts writes gstorm's script for each query into the directory of the events. nets turns net changes on.
+func writeScripts(data string, nets bool) error {
 	for _, q := range queries {
 		statements := q.script(func(table string) string {
 			if table == "answer" {
@@ -25,6 +25,9 @@ func writeScripts(data string) error {
 			}
 			return jsonFiles(table+".json", "json")
 		})
+		if nets {
+			statements = append([]string{"SET 'table.exec.mini-batch.enabled' = 'true'"}, statements...)
+		}
 		if err := writeScript(data, &q, statements); err != nil {
 			return err
 		}

@@ -34,6 +34,9 @@ func main() {
 	}
 }
 
+// updatingQueries are those whose results update.
+const updatingQueries = "q4,q9,q15,q16,q17,q18,q19"
+
 // options are the flags.
 type options struct {
 	events, warm, rounds int
@@ -57,7 +60,7 @@ func readOptions(arguments []string) (options, error) {
 	names := flags.String("queries", "", "only these, such as q0,q5")
 	peers := flags.String("peers", "flink,duckdb", "compare with these; DuckDB always runs, because it is the reference for outputs")
 	parallelisms := flags.String("parallelism", "1,2", "Flink runs with each of these, and the best figure counts")
-	flags.BoolVar(&o.miniBatch, "mini-batch", false, "let Flink merge the changes of up to a second, instead of writing each")
+	flags.BoolVar(&o.miniBatch, "mini-batch", false, "have gstorm write net changes, and Flink merge those of up to a second; the default queries are those that update")
 	flags.BoolVar(&o.kafka, "kafka", false, "read from Kafka and write to it; the default queries are "+kafkaQueries)
 	workers := flags.String("workers", "", "instead of peers, compare these `WORKERS:TASKS`, such as 1:1,4:4, with a quarter of a core for each worker; the default queries are "+workerQueries)
 	flags.IntVar(&o.warm, "warm", 100_000, "the number of events with which Flink is warmed up for each query")
@@ -81,6 +84,10 @@ func readOptions(arguments []string) (options, error) {
 	switch {
 	case o.kafka && o.layouts != nil:
 		return o, errors.New("-workers reads files: leave out -kafka")
+	case o.miniBatch && (o.kafka || o.layouts != nil):
+		return o, errors.New("-mini-batch reads files in one process: leave out -kafka and -workers")
+	case o.miniBatch:
+		*names = cmp.Or(*names, updatingQueries)
 	case o.kafka:
 		*names = cmp.Or(*names, kafkaQueries)
 	case o.layouts != nil:
@@ -119,17 +126,17 @@ func list(text string) []string {
 }
 
 // prepare writes events and gstorm's scripts into a directory.
-func prepare(data string, events int, seed uint64) error {
+func prepare(data string, events int, seed uint64, nets bool) error {
 	if err := os.MkdirAll(data, 0o777); err != nil {
 		return err
 	}
-	return errors.Join(generate(data, events, seed), writeScripts(data))
+	return errors.Join(generate(data, events, seed), writeScripts(data, nets))
 }
 
 func command(ctx context.Context, o options, stdout, progress io.Writer) (err error) {
 	start := time.Now()
 	if o.write != "" {
-		return prepare(o.write, o.events, o.seed)
+		return prepare(o.write, o.events, o.seed, o.miniBatch)
 	}
 	if _, err := os.Stat("bench/nexmark"); err != nil {
 		return errors.New("run this in the root of the repository")
@@ -146,7 +153,7 @@ func command(ctx context.Context, o options, stdout, progress io.Writer) (err er
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 	data := filepath.Join(scratch, "events")
-	if err := prepare(data, o.events, o.seed); err != nil {
+	if err := prepare(data, o.events, o.seed, o.miniBatch); err != nil {
 		return err
 	}
 	reference, err := startDuckDB(ctx, ".", data)
@@ -211,7 +218,7 @@ func command(ctx context.Context, o options, stdout, progress io.Writer) (err er
 // warmEngines warms Flink up with other events, and returns an engine for each parallelism on those in data. topics is nil for files.
 func warmEngines(cluster *flinkCluster, topics *kafka, o options, data, scratch string, progress io.Writer) ([]engine, error) {
 	other := filepath.Join(scratch, "warm-up")
-	if err := prepare(other, o.warm, o.seed+1); err != nil {
+	if err := prepare(other, o.warm, o.seed+1, o.miniBatch); err != nil {
 		return nil, err
 	}
 	if err := topics.load(other); err != nil {

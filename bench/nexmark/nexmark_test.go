@@ -17,7 +17,7 @@ func TestGstormAgreesWithDuckDB(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := prepare(data, 12_000, 1); err != nil { // more than one window
+	if err := prepare(data, 12_000, 1, false); err != nil { // more than one window
 		t.Fatal(err)
 	}
 	reference, err := startDuckDB(t.Context(), root, data)

@@ -40,6 +40,9 @@ func newReport(o options) *report {
 		r.peers = []string{flink, duckdb}
 	}
 	r.layouts, r.title, r.favours = o.layouts, "Nexmark", gstorm
+	if o.miniBatch {
+		r.title += " with net changes and mini-batch"
+	}
 	if o.kafka {
 		r.title += " from Kafka to Kafka"
 		r.peers = r.peers[:len(r.peers)-1] // DuckDB reads files

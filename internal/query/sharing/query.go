@@ -132,7 +132,7 @@ func (q *Query) CanRead(names []string, views map[string]*Query) bool {
 
 // reordersChanges reports whether the changes of a view can come in another order than within a query, because it emits net changes.
 func (q *Query) reordersChanges() bool {
-	return q.Plan.Updating && q.Plan.All(logical.Aggregate) != nil
+	return q.Plan.Updating && (q.Plan.All(logical.Aggregate) != nil || q.Plan.All(logical.Rank) != nil)
 }
 
 // sourcesOf returns the inputs that the leaves from a node down read, each once.

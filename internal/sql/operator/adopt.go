@@ -142,6 +142,7 @@ func (a *adoption) adoptTables() {
 		}
 	case *Top:
 		a.moveCounted(rowsRole, 0, o.Retracts)
+		a.move(waitingRole, eachList(a.row))
 	case *Sorter, *Upserts:
 		a.move(rowsRole, a.row)
 	case *Over:

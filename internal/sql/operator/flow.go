@@ -500,7 +500,7 @@ func (n *Node) isDue(c *Context) bool {
 	case *Group:
 		return o.flushes(c)
 	case *Top:
-		return o.Final
+		return o.Final || o.flushes(c)
 	case *Analytic:
 		return o.Stale.Len() > 0
 	}

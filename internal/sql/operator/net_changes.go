@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // An operator that passes on each intermediate value writes a daily count once for every event, and makes a join with an aggregate
@@ -101,7 +102,7 @@ func (f *Flow) hasStale() bool {
 		switch o := n.Operator.(type) {
 		case *Analytic:
 			return o.Stale.Len() > 0
-		case *Group:
+		case netter:
 			return o.hasStale()
 		}
 		return false
@@ -111,13 +112,26 @@ func (f *Flow) hasStale() bool {
 // Defers reports whether there are changes that a later Advance emits without further input.
 func (f *Flow) Defers() bool { return f.context.corrects && f.hasCorrections() || f.hasStale() }
 
-// prepareNetChanges makes the tables of the groups that have changed. They come last, because format 1 numbers the tables.
+// prepareNetChanges makes the tables of the groups and ranks that have changed. They come last, because format 1 numbers the tables.
 func (f *Flow) prepareNetChanges() {
 	for _, n := range f.nodes {
 		if g, is := n.Operator.(*Group); is && !g.Windowed {
 			g.stale = f.store.NewTable()
 		}
 	}
+	for _, n := range f.nodes {
+		if t, is := n.Operator.(*Top); is && !t.Windowed {
+			t.stale = f.store.NewTable()
+			t.stale.Packs = true
+		}
+	}
+}
+
+// netter is an operator that can defer its changes until a flush.
+type netter interface {
+	hasStale() bool
+	// flush emits the net changes, until the flow is Behind.
+	flush(c *Context, emit Emit)
 }
 
 func (g *Group) hasStale() bool { return g.stale != nil && g.stale.Len() > 0 }
@@ -156,12 +170,50 @@ func (g *Group) flushKey(c *Context, key string, emit Emit) {
 	})
 }
 
-// FlushGroups emits the net changes of all groups of a restored flow, and changes no time. It returns those of the result.
+func (t *Top) hasStale() bool { return t.stale != nil && t.stale.Len() > 0 }
+
+// flushes is Group.flushes.
+func (t *Top) flushes(c *Context) bool { return (c.pacer.flushing || !c.pacer.Nets) && t.hasStale() }
+
+// postpones is called before the result of a partition changes, and reports whether the change waits for a flush. The result has count rows,
+// which rowAt returns with their ranks. A first row is never deferred, because most partitions of a deduplication get no other.
+func (t *Top) postpones(c *Context, partition string, count int, rowAt func(int) (value.Row, int64)) bool {
+	if t.hasStale() && t.stale.Find(box.Bytes(partition)) != nil {
+		return true
+	}
+	if !t.Nets || !c.pacer.defers || count == 0 {
+		return false
+	}
+	t.record = value.BeginRow(t.record[:0], 2*count)
+	for i := range count {
+		row, rank := rowAt(i)
+		t.record = value.AppendInteger(value.AppendRow(t.record, row), rank)
+	}
+	t.stale.ReplacePacked([]byte(partition), t.record)
+	return true
+}
+
+func (t *Top) flush(c *Context, emit Emit) {
+	for key, emitted := t.stale.First(""); emitted != nil && !t.stale.Stops(key); key, emitted = t.stale.Next("", key) {
+		t.stale.Put(key, nil)
+		c.pacer.work -= workPerKey
+		emit(func() (changes []Change) {
+			for pair := range slices.Chunk(emitted, 2) {
+				changes = appendRanked(c, changes, pair[0].([]any), pair[1].(int64), -1)
+			}
+			t.ranks.reset()
+			current, _ := t.first(key)
+			return consolidate(appendMissing(c, changes, current, nil, 1))
+		})
+	}
+}
+
+// FlushGroups emits the net changes of all groups and ranks of a restored flow, and changes no time. It returns those of the result.
 func (f *Flow) FlushGroups(lost func(error)) (changes []Change) {
 	defer func(behind bool) { f.store.Stopped = behind }(f.Behind())
 	f.context.pacer.defers = true
 	for _, n := range f.nodes {
-		if g, is := n.Operator.(*Group); is && g.hasStale() {
+		if g, is := n.Operator.(netter); is && g.hasStale() {
 			g.flush(f.context, f.emitter(n, func(step []Change) {
 				for _, c := range step {
 					changes = append(changes, Change{value.Own(c.Row).([]any), c.Sign})

@@ -192,7 +192,7 @@ func (n *Node) roles() (r [len(roleNames)]Stored) {
 		r[waitingRole], r[mainRole] = Stored{table: o.Waiting, ofRow: o.spread.Hash}, Stored{table: o.Latest, Shared: true}
 	case *Top:
 		values = len(o.Partition)
-		r[rowsRole] = after(windowBytes(o.Windowed), o.Rows)
+		r[rowsRole], r[waitingRole] = after(windowBytes(o.Windowed), o.Rows), after(0, o.stale)
 	case *Sorter:
 		values = len(o.Partition)
 		r[rowsRole] = after(timeBytes, o.Rows)

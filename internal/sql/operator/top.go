@@ -34,11 +34,14 @@ type Top struct {
 	Late Admission
 	// Final has it emit nothing until the input has ended. It is only for queries whose state ends with their run.
 	Final bool
+	// Nets is set if later operators give the same table with net changes. It needs a result that updates, and no TTL.
+	Nets bool
 	// Rows is a multiset by partition and order.
 	Rows *Table
 	TTL  *TTL
 
-	pruned      int // the size of Rows after the last prune
+	stale       *Table // for the partitions whose changes wait for a flush: the rows that they have emitted, each with its rank
+	pruned      int    // the size of Rows after the last prune
 	key, record []byte
 	partition   string // of the last row
 	bar         bar
@@ -98,7 +101,11 @@ func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
 		if n := len(after); t.Retracts && t.Ranking == RowNumber && n > 0 && int64(n) == t.Limit {
 			t.bar = bar{partition, after[n-1].key, t.Rows.Version()}
 		}
-		if before := t.before.values[i]; !t.Windowed {
+		before := t.before.values[i]
+		if t.postpones(c, partition, len(before), func(i int) (value.Row, int64) { return before[i].row, before[i].rank }) {
+			continue
+		}
+		if !t.Windowed {
 			if t.TTL.touch(c, partition); result == nil {
 				result = c.room(len(before) + len(after))
 			}
@@ -151,6 +158,10 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 	if len(rows) > 0 && t.Late.holds(c) {
 		value.Fail("the row is earlier than one with its key that the deduplication has passed on: drop it as a duplicate, or rebuild the query with a longer lag to count it instead")
 	}
+	isPostponed := t.postpones(c, partition, len(rows), func(i int) (value.Row, int64) {
+		_, row, _ := c.counted(rows[i])
+		return row, int64(i + 1)
+	})
 	t.record = value.AppendRow(value.AppendInteger(value.BeginRow(t.record[:0], 2), 1), change.Row)
 	t.Rows.ReplacePacked(t.key, t.record)
 	stays := len(rows)
@@ -158,7 +169,7 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 		stays--
 		t.Rows.Put(rows[stays].Key, nil)
 	}
-	if t.Windowed {
+	if t.Windowed || isPostponed {
 		return result
 	}
 	t.moved = t.moved[:0]
@@ -283,6 +294,10 @@ func (t *Top) forget(c *Context, partition string, emit Emit) {
 // Advance implements Timed.
 func (t *Top) Advance(c *Context, emit Emit) {
 	t.TTL.each(c, func(partition string) { t.forget(c, partition, emit) })
+	if t.flushes(c) {
+		t.stale.Store.LimitPortion(finalPortion)
+		t.flush(c, emit)
+	}
 	if t.Final && c.Watermark >= End {
 		t.release(emit)
 	}

@@ -70,21 +70,40 @@ func (s *Stage) Pace(nets bool) operator.Pace {
 	return operator.EndlessPace
 }
 
-// allowNetChanges sets operator.Group.Nets from n down, and reports whether it has.
+// allowNetChanges sets operator.Group.Nets and operator.Top.Nets from n down, and reports whether it has.
 func allowNetChanges(n *operator.Node) (nets bool) {
 	switch o := n.Operator.(type) {
 	case *operator.Lookup, *operator.Calls: // they see rows as they are at the moment
 		return false
 	case *operator.Latest:
 		if orderDecides(tree.ColumnsAt(n.Inputs[0], o.Key), n.Inputs[0]) {
-			return false
+			return allowNetTotals(n)
 		}
 	case *operator.Group:
 		o.Nets = o.Nets || notesOf(n).updating && !o.Windowed
 		nets = o.Nets
+	case *operator.Top:
+		o.Nets = notesOf(n).updating && !o.Windowed && o.TTL == nil
+		nets = o.Nets
 	}
 	for _, input := range n.Inputs {
 		nets = allowNetChanges(input) || nets
+	}
+	return nets
+}
+
+// allowNetTotals is allowNetChanges for the aggregates without a key. Each of their changes concerns all rows, so it leaves no order to keep.
+func allowNetTotals(n *operator.Node) (nets bool) {
+	switch o := n.Operator.(type) {
+	case *operator.Lookup, *operator.Calls:
+		return false
+	case *operator.Group:
+		if len(o.Key) == 0 && notesOf(n).updating && !o.Windowed {
+			o.Nets, nets = true, true
+		}
+	}
+	for _, input := range n.Inputs {
+		nets = allowNetTotals(input) || nets
 	}
 	return nets
 }
