@@ -86,7 +86,7 @@ func (w *writer) ReadRecord(ctx context.Context, writer string) (gstorm.Record, 
 		return record, explain(err)
 	}
 	if !exists && !sinkcore.SeveralTables(w.values) {
-		record.Gone = fmt.Sprintf("table %s was dropped or renamed; it is created again, without the rows that were written before", table)
+		record.Gone = fmt.Sprintf("table %s was dropped or renamed; it is created again, without the rows that were written before; --rebuild with --write brings them back", table)
 	}
 	err := w.db.QueryRowContext(ctx, broker.GetCommit, writer).Scan(&record.Number)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -271,16 +271,12 @@ func (w *writer) statement(ctx context.Context, c *sinkcore.Change) (string, err
 	if known := w.ready[name][key]; known != "" {
 		return known, nil
 	}
-	table, upsert, create := broker.Quote("", name), c.Table.Key, broker.Quote(", ", columns...)
-	write := fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", table, create, strings.TrimSuffix(strings.Repeat("?, ", len(columns)), ", "))
-	if len(others) > 0 {
-		create += ", " + broker.Quote(", ", others...)
-	}
+	upsert, placeholders := c.Table.Key, strings.TrimSuffix(strings.Repeat("?, ", len(columns)), ", ")
+	write := fmt.Sprintf("INSERT INTO %s (%s) VALUES (%s)", broker.Quote("", name), broker.Quote(", ", columns...), placeholders)
 	if len(upsert) > 0 {
-		create += ", UNIQUE (" + broker.Quote(", ", upsert...) + ")"
 		write += broker.OnConflict(columns, upsert)
 	}
-	if _, err := w.tx.ExecContext(ctx, fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (%s)", table, create)); err != nil {
+	if _, err := w.tx.ExecContext(ctx, createTable(name, slices.Concat(columns, others), upsert)); err != nil {
 		return "", err
 	}
 	if w.ready[name] == nil {
@@ -317,5 +313,32 @@ func (w *writer) Close() error {
 		_ = w.tx.Rollback() // its context may have ended it
 		w.tx = nil
 	}
+	w.createEmptyTable()
 	return w.db.Close()
+}
+
+// createEmptyTable creates a table with a key that has got no row, so that its readers find an empty result.
+func (w *writer) createEmptyTable() {
+	key, columns := w.values.Texts("upsert"), w.values.Texts("fields")
+	if len(w.ready) > 0 || len(w.sources) != 1 || len(key) == 0 || sinkcore.SeveralTables(w.values) {
+		return
+	}
+	if len(columns) == 0 {
+		columns = slices.DeleteFunc(slices.Clone(w.sources[0].Fields), func(name string) bool {
+			return w.values.Bool("changes") && slices.Contains(broker.ChangeFields, name)
+		})
+	}
+	if !slices.ContainsFunc(key, func(name string) bool { return !slices.Contains(columns, name) }) {
+		// After an error the first row creates it.
+		_, _ = w.db.ExecContext(context.Background(), createTable(w.values.Text("table"), columns, key))
+	}
+}
+
+// createTable returns the statement that creates a table unless it exists. key may be empty.
+func createTable(name string, columns, key []string) string {
+	definition := broker.Quote(", ", columns...)
+	if len(key) > 0 {
+		definition += ", UNIQUE (" + broker.Quote(", ", key...) + ")"
+	}
+	return fmt.Sprintf("CREATE TABLE IF NOT EXISTS %s (%s)", broker.Quote("", name), definition)
 }
