@@ -65,8 +65,7 @@ type bolt struct {
 	stored  keys.Stored
 	own     bool // the task has its keys for itself
 	periods periods
-	behind  bool         // an Advance has stopped early
-	policy  *late.Policy // nil: no later window takes late tuples
+	behind  bool // an Advance has stopped early
 
 	probe probe.Probe
 }
@@ -79,7 +78,7 @@ func newBolt(by []string, within int64) *bolt {
 // SetLateness implements late.Bolt.
 func (b *bolt) SetLateness(p *late.Policy) {
 	if p.Keeps() {
-		b.policy, b.periods.settled = p, &p.Reached
+		b.periods.policy = p
 	}
 }
 
@@ -103,8 +102,8 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 		return err
 	}
 	at := out.EventTime()
-	if b.policy != nil {
-		b.policy.Note(at.UnixMilli(), late.Watermark(out))
+	if b.periods.policy != nil {
+		b.periods.policy.Note(at.UnixMilli(), late.Watermark(out))
 	}
 	values, passes, err := b.periods.add(b.stored.Resolve(key), at.UnixMilli(), late.Watermark(out), b.own, func() ([]any, error) { return t.Decode() })
 	if passes {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 )
 
@@ -20,10 +21,10 @@ type periods struct {
 	lag     int64 // the largest distance of a tuple from its watermark
 	reached int64 // the bolt's watermark
 	lastDue int64 // of all tuples that were held
-	// settled is the time that most tuples have reached, if later windows take late tuples; otherwise nil. The watermark then expires no
-	// pass, because a wrong clock moves it, and a late duplicate would be counted.
-	settled *int64
-	keys    *keyed.Objects[period] // each is due with its first held tuple, or when its last pass expires
+	// policy is set if later windows take late tuples, for up to its Allowed after their time. The watermark then expires no pass, because a
+	// wrong clock moves it, and a late duplicate would be counted.
+	policy *late.Policy
+	keys   *keyed.Objects[period] // each is due with its first held tuple, or when its last pass expires
 }
 
 // period is the state of a key.
@@ -41,7 +42,7 @@ type held struct {
 
 // drops reports whether a pass at last drops a tuple. The pass has expired if the tuple's watermark says so.
 func (p *periods) drops(last, at, watermark int64) bool {
-	isValid := last != never && (p.settled != nil || last+p.within > watermark)
+	isValid := last != never && (p.policy != nil || last+p.within > watermark)
 	return isValid && at < last+p.within && at > last-p.within
 }
 
@@ -57,8 +58,8 @@ func (p *periods) add(key string, at, watermark int64, wait bool, values func() 
 	if i != nil {
 		k = &i.Value
 	}
-	late := at < due // it passes with its own watermark, so that it is also late downstream
-	if late && p.drops(k.arrived, at, due) || !late && p.drops(k.last, at, due) {
+	isLate := at < due // it passes with its own watermark, so that it is also late downstream
+	if isLate && p.drops(k.arrived, at, due) || !isLate && p.drops(k.last, at, due) {
 		return nil, false, nil
 	}
 	if passed, err = values(); err != nil {
@@ -74,9 +75,9 @@ func (p *periods) add(key string, at, watermark int64, wait bool, values func() 
 		k.arrived = max(k.arrived, at)
 	}
 	switch {
-	case !wait || due <= p.reached || late && len(k.held) == 0:
+	case !wait || due <= p.reached || isLate && len(k.held) == 0:
 		k.last = max(k.last, at)
-	case late:
+	case isLate:
 		k.hold(held{at, due, nil}, false)
 	default:
 		k.hold(held{at, due, append([]any{}, passed...)}, watermark == never)
@@ -129,10 +130,11 @@ func (p *periods) advance(to int64, emit func(at int64, values []any)) (done boo
 
 // keptFor returns how far the settled time has to advance until no duplicate of a key's last pass can correct a window.
 func (p *periods) keptFor(k *period) int64 {
-	if p.settled == nil {
+	if p.policy == nil {
 		return 0
 	}
-	return min(k.last+2*p.within-*p.settled, 2*p.within)
+	kept := max(p.within, p.policy.Allowed.Milliseconds())
+	return min(k.last+kept-p.policy.Settled(), kept)
 }
 
 // dueBefore returns a time, or that of the first held tuple if that is earlier.

@@ -326,6 +326,9 @@ func (b *bolt) reach(to time.Time) {
 	}
 }
 
+// calendarDays has the most days of each window by the calendar.
+var calendarDays = map[string]time.Duration{"week": 7, "month": 31, "quarter": 92, "year": 366}
+
 // declareRows adds to the outline of a bolt when its results can be revised.
 func (b *bolt) declareRows(v catalog.Values, outline *gstorm.Outline) {
 	if v.Has("tuples") {
@@ -333,6 +336,7 @@ func (b *bolt) declareRows(v catalog.Values, outline *gstorm.Outline) {
 	}
 	w := &rowkind.Window{Bounds: []string{startField, endField}, Most: rowkind.WhenLate, Replaces: !v.Has("gap")}
 	w.Fixed = slices.Concat(b.by, w.Bounds)
+	w.Longest = max(v.Duration("length"), calendarDays[v.Text("calendar")]*24*time.Hour)
 	outline.Rows = rowkind.Outline{Table: b.early.on, Window: w}
 	if outline.Rows.Key = b.by; !b.grouped {
 		outline.Rows.Key = append(slices.Clone(b.by), startField)

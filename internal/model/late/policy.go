@@ -65,6 +65,8 @@ type Policy struct {
 	Limit int
 	// Restored says that the checkpoint has a floor, and so may have closed windows. Unemitted says that it may lack the results of some.
 	Restored, Unemitted bool
+	// IsBatch says that the run ends with the input that it finds, whose order says nothing about time. The floor then waits for that end.
+	IsBatch bool
 	// Paused keeps the floor from following the time, so that a rebuild takes rows of any age. Any goroutine may set it.
 	Paused atomic.Bool
 	// Moves reports whether a time is not too far ahead of the clock to raise the floor. Rows from a join have no watermark that tells. It may be nil.
@@ -72,6 +74,7 @@ type Policy struct {
 	// Warn logs a warning.
 	Warn func(message string)
 
+	before                       *int64 // Reached before the first row of a batch
 	latest                       int64
 	hasLatest                    bool
 	corrections                  uint64
@@ -97,6 +100,9 @@ func (p *Policy) Note(at, watermark int64) {
 	if watermark == math.MinInt64 {
 		return
 	}
+	if p.IsBatch && p.before == nil {
+		p.before = new(p.Reached)
+	}
 	at = min(at, watermark) // a time that is ahead of the clock moves no watermark
 	if !p.hasLatest || at > p.latest {
 		p.latest, p.hasLatest = at, true
@@ -115,16 +121,27 @@ func (p *Policy) Note(at, watermark int64) {
 	}
 }
 
+// Settled returns the time that most rows have reached, not counting those of a batch that is still being read.
+func (p *Policy) Settled() int64 {
+	if p.before != nil {
+		return *p.before
+	}
+	return p.Reached
+}
+
 // DataWatermark returns the latest watermark of this run's rows; ok is false if none had one.
 func (p *Policy) DataWatermark() (_ int64, ok bool) { return p.latest, p.hasLatest }
 
 // Follow raises the floor after the results up to a watermark were emitted. math.MaxInt64 is the end of the input.
 func (p *Policy) Follow(watermark int64) {
+	if watermark == math.MaxInt64 {
+		p.before = nil
+	}
 	switch {
 	case !p.Corrects() && watermark != math.MaxInt64:
 		p.At = max(p.At, watermark)
 	case !p.Paused.Load():
-		p.At = max(p.At, min(p.Missed, watermark), max(Never, min(p.Reached, watermark))-p.Allowed.Milliseconds())
+		p.At = max(p.At, min(p.Missed, watermark), max(Never, min(p.Settled(), watermark))-p.Allowed.Milliseconds())
 	}
 }
 
@@ -133,7 +150,8 @@ func (p *Policy) Evict(end int64) {
 	if end <= p.At {
 		return
 	}
-	if p.At = end; !p.warnedOfLimit {
+	isEarly := end > p.Reached-p.Allowed.Milliseconds()
+	if p.At = end; isEarly && !p.warnedOfLimit {
 		p.warnedOfLimit = true
 		p.Warn(fmt.Sprintf("the task has more than %d closed windows, so it deletes the oldest before their allowed lateness is over, now up to %s, and their rows become dead letters: "+
 			"raise %s to keep more", p.Limit, time.UnixMilli(end).UTC().Format(time.RFC3339), gstorm.TimeLatenessWindows))
@@ -208,7 +226,9 @@ const Option = "the option lateness"
 // Explain has the errors about late tuples name the remedy that fits the policy, which may be nil. option is how the bolt declares its lateness.
 func (p *Policy) Explain(l *Tuples, option string) {
 	if l.Floor = p; !p.Corrects() {
-		l.Option = option
+		if l.Option = option; p.Keeps() {
+			l.Option += " (gstorm validate says why it is not the default here)"
+		}
 		return
 	}
 	if !p.Declared {

@@ -91,6 +91,9 @@ func (w *Windows) admits(c *Context, in pane) bool {
 		}
 		return true
 	}
+	if splits && c.node.statefulBefore > 0 {
+		value.Fail("%s", c.lateness.Refusal())
+	}
 	if splits || c.corrects && in.first != in.last && in.first <= g.floor(c) {
 		return !c.judge(g, true)
 	}

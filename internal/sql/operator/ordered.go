@@ -40,10 +40,14 @@ func (a Admission) holds(c *Context) bool {
 	return a == AdmitsAlways || a == AdmitsUnread && !c.readsLate
 }
 
-// passesAtOnce reports whether a deduplication that takes late rows must not hold one. Only the step of a tuple can report it as late, so that
-// includes the rows that a later window may refuse.
+// passesAtOnce reports whether a deduplication that takes late rows must not hold one, because it has released later ones. That also holds
+// below the floor, because only the step of a tuple can report it as late.
 func (s *Sorter) passesAtOnce(c *Context, at int64) bool {
-	return at < s.Clock.Reached(c) || c.lateness != nil && (at < c.lateness.Floor() || c.lateness.Splits(at))
+	released := min(c.Mark, c.Watermark) // during an Advance, earlier operators emit rows that this one has yet to sort
+	if c.lateness != nil {
+		released = max(released, c.lateness.Floor())
+	}
+	return at < released-s.Clock.Delay
 }
 
 // Apply implements Operator.

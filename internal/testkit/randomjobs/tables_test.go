@@ -39,7 +39,7 @@ type tableJob struct {
 
 var tableJobs = []func(*tableJob, *rand.Rand){
 	(*tableJob).flow, (*tableJob).flow, (*tableJob).flow, (*tableJob).query, (*tableJob).queryWithCondition, (*tableJob).queryWithOption, (*tableJob).orderedQuery,
-	(*tableJob).sessionFlow, (*tableJob).sessionQuery, (*tableJob).innerJoinFlow, (*tableJob).leftJoinFlow, (*tableJob).joinQuery,
+	(*tableJob).sessionFlow, (*tableJob).sessionQuery, (*tableJob).innerJoinFlow, (*tableJob).leftJoinFlow, (*tableJob).joinQuery, (*tableJob).deduplicatedQuery,
 }
 
 const viewAggregates = "count(*) AS n, sum(id) AS ids, max(v) AS most"
@@ -120,6 +120,13 @@ func (j *tableJob) queryWithOption(r *rand.Rand) {
 		"SELECT 1 AS k, window_end, n, ids, most FROM (?) w QUALIFY row_number() OVER (PARTITION BY window_end ORDER BY ids DESC, w.k) = 1")
 	j.Form, j.oracle = strings.Replace(then, "?", j.Form, 1), strings.Replace(then, "?", j.oracle, 1)
 	j.inSQLWithOption(r)
+}
+
+// deduplicatedQuery reads each row twice.
+func (j *tableJob) deduplicatedQuery(r *rand.Rand) {
+	j.query(r)
+	j.Form = "WITH twice AS (SELECT t.* FROM t, UNNEST(ARRAY[1, 2])), d AS (SELECT * FROM twice QUALIFY row_number() OVER (PARTITION BY id ORDER BY ts) = 1) " +
+		strings.Replace(j.Form, "(t, ts", "(d, ts", 1)
 }
 
 // queryWithCondition has the default lateness, because no result is taken back.
