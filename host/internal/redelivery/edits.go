@@ -46,17 +46,17 @@ func Follow(p *plan.Plan, l *deadletters.Letter) {
 	}
 }
 
-// fit changes the copy of a letter for its replay, or returns why there can be none. nulls are the fields that the letter lacks.
-func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
+// fit changes the copy of a letter for its replay, or returns why there can be none. doubt is what the user has to confirm; "": nothing.
+func fit(p *plan.Plan, l *deadletters.Letter) (doubt string, err error) {
 	if why := deadletters.NotReplayable(l.Stream); why != "" {
-		return nil, errors.New(why)
+		return "", errors.New(why)
 	}
 	c := p.Component(l.Component)
 	if c == nil {
-		return nil, fmt.Errorf("there is no component %q any more: %s", l.Component, formerVersion)
+		return "", fmt.Errorf("there is no component %q any more: %s", l.Component, formerVersion)
 	}
 	if _, isResult := c.Outputs[l.Stream]; isResult || c.Kind == gstorm.SpoutKind || l.Stream == gstorm.TimerStream {
-		return nil, nil
+		return "", nil
 	}
 	in := inputOf(c, l)
 	isSink := c.Config[gstorm.Writes] == true
@@ -66,35 +66,37 @@ func fit(p *plan.Plan, l *deadletters.Letter) (nulls []string, err error) {
 		in = &c.Inputs[0]
 		l.Stream = deadletters.InputStream(in.From, in.StreamID())
 	case isSink && p.Commits(): // its outbox takes tuples of any stream
-		return nil, nil
+		return "", nil
 	default:
-		return nil, fmt.Errorf("bolt %q no longer has the stream %s: %s", c.ID, l.Stream, formerVersion)
+		return "", fmt.Errorf("bolt %q no longer has the stream %s: %s", c.ID, l.Stream, formerVersion)
 	}
 	signature := SignatureOf(c)
 	if signature == nil || c.IsSharedView() {
 		signature = SignatureOf(p.Component(in.From)) // a result has the row of its call
 	}
 	if len(signature) > 0 && len(l.Signature) > 0 {
+		if callrow.SkipsCondition(l.Signature, signature) {
+			doubt = "the query has another WHERE, which this call is past: replay it once more if the row should count, or else drop it"
+		}
 		err = fitCall(l, signature)
 	} else {
-		nulls, err = fitFields(l, p.Component(in.From).Outputs[in.StreamID()].Fields)
+		var nulls []string
+		if nulls, err = fitFields(l, p.Component(in.From).Outputs[in.StreamID()].Fields); nulls != nil {
+			doubt = fmt.Sprintf("it lacks the fields that were added since (%s): replay it once more if they may be null, or else rebuild", strings.Join(nulls, ", "))
+		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s", err, formerVersion)
+		return "", fmt.Errorf("%w: %s", err, formerVersion)
 	}
-	return nulls, nil
+	return doubt, nil
 }
 
-// confirmNulls refuses the first replay of a letter that lacks fields, because the fix of its bolt may need them.
-func confirmNulls(l *deadletters.Letter, nulls []string) error {
-	if nulls == nil {
+// confirm refuses the first replay of a letter about which there is a doubt.
+func confirm(l *deadletters.Letter, doubt string) error {
+	if doubt == "" || strings.HasSuffix(l.Cause.Reason, doubt) {
 		return nil
 	}
-	why := fmt.Sprintf("it lacks the fields that were added since (%s): replay it once more if they may be null, or else rebuild", strings.Join(nulls, ", "))
-	if strings.HasSuffix(l.Cause.Reason, why) {
-		return nil
-	}
-	return errors.New(why)
+	return errors.New(doubt)
 }
 
 // hasRenamedSender reports whether a letter's sender is gone, and can't have become a step of the letter's own bolt.

@@ -77,9 +77,9 @@ func FindReplays(p *plan.Plan, store deadletters.Queue, tasks []*DeadLetters, lo
 // fitAll returns the letters as they are replayed, and ends the replays of those that the topology can't take.
 func fitAll(p *plan.Plan, store deadletters.Queue, all []deadletters.Letter, log *slog.Logger) (fitted []deadletters.Letter) {
 	for _, l := range all {
-		nulls, why := fit(p, &l)
+		doubt, why := fit(p, &l)
 		if why == nil {
-			why = confirmNulls(&l, nulls)
+			why = confirm(&l, doubt)
 		}
 		if why == nil {
 			fitted = append(fitted, l)

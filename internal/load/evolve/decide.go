@@ -59,6 +59,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 	for _, o := range d.stored {
 		d.decidePart(o)
 		d.checkHeir(o)
+		d.warnOfFormerRows(o)
 		d.noteRereads(o)
 		d.warnOfSkippedSteps(o)
 	}

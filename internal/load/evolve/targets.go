@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 )
 
@@ -62,6 +63,23 @@ func (d *deciding) warnOfRenamedColumns(o, n *part) {
 			d.Warnings = append(d.Warnings, fmt.Sprintf("%s writes the column %s in place of %s, and the rows that it has written lack it: rename the column in the target, or add %s",
 				n.ID, columns[i].Name, was.Name, rebuildChoice(shortName(n.ID))))
 		}
+	}
+}
+
+// warnOfFormerRows names an edited query that writes rows by their key, and can't correct those that it has written, because its result only appends.
+func (d *deciding) warnOfFormerRows(o *part) {
+	n := d.next[o]
+	if n == nil || o.Query == nil || n.Query == nil || n.Query.Target == "" || n.Query.Target != o.Query.Target || d.rebuilds(o) {
+		return
+	}
+	sink := d.version.Component(resultName(n.ID) + ".sink")
+	if _, isKeyed := tables.SinkKey(&sink.Component); !isKeyed || n.Query.Plan.Updating || n.ID != lastStage(n.ID) {
+		return
+	}
+	u := d.upgrade(o, n)
+	if changes := slices.Concat(u.Output, u.Result.Changes); changes != nil {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%s: %s. The rows that it has written stay as they are, because its result only appends: %s --write computes them again",
+			n.ID, strings.Join(changes, "; "), rebuildChoice(shortName(n.ID))))
 	}
 }
 

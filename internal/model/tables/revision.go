@@ -47,12 +47,22 @@ func (g *graph) revisionOf(c *gstorm.Component) *revision {
 		r.limit(rowkind.AfterEnd, "its allowed lateness is 0")
 	}
 	r.deduplications = g.deduplicationsBefore(c, map[string]bool{})
-	if i := slices.IndexFunc(r.deduplications, func(step *gstorm.Component) bool { return withinOf(step) < allowed }); i >= 0 {
+	if i := slices.IndexFunc(r.deduplications, func(step *gstorm.Component) bool { return r.forgetsEarly(step, allowed) }); i >= 0 {
 		step := r.deduplications[i]
 		r.limit(rowkind.AfterEnd, "%s would pass a late duplicate: give it a within of at least %s, or lower %s", step.ID, describeDuration(allowed), gstorm.TimeLateness)
 		r.object(gstorm.Warning, step, "forgets a key while a duplicate would still be counted", "give it a within of at least "+describeDuration(allowed))
 	}
 	return r
+}
+
+// forgetsEarly reports whether a deduplication would pass duplicates within a lateness. A bolt once extends its memory instead, but not by
+// default from a short time, because that would multiply the state of a job that has not asked for it.
+func (r *revision) forgetsEarly(step *gstorm.Component, allowed time.Duration) bool {
+	if step.Implementation.Name != "once" {
+		return withinOf(step) < allowed
+	}
+	usual, _, _ := gstorm.DefaultConfig().WithDefaults().Seconds(gstorm.TimeLateness)
+	return r.level != rowkind.Always && withinOf(step) < min(allowed, usual)
 }
 
 // deduplicationsBefore returns the bolts dedupe and once upstream of a component.
@@ -198,7 +208,7 @@ func (r *revision) apply() {
 	}
 	for _, step := range r.deduplications {
 		if step.Implementation.Name == "once" {
-			set(step, gstorm.TimeRevises, string(rowkind.Upstream))
+			r.extendMemory(step)
 		}
 	}
 	if r.bolt.Implementation.Name == "sql" { // it emits corrections at ticks, too
@@ -209,6 +219,21 @@ func (r *revision) apply() {
 			set(step, gstorm.OrderKey, r.inAllInputs(step, key))
 		}
 	}
+}
+
+// floorSlack is by how much the floor of a window may lag behind the time that a step before it has reached.
+const floorSlack = 24 * time.Hour
+
+// extendMemory has a bolt once keep its keys for as long as the bolt's windows take a row.
+func (r *revision) extendMemory(once *gstorm.Component) {
+	allowed, _, _ := r.configOf(r.bolt).Seconds(gstorm.TimeLateness)
+	kept := allowed + cmp.Or(r.rows.Window.Longest, allowed) + min(allowed, floorSlack)
+	if once.Config[gstorm.TimeRevises] != nil { // for another window
+		other, _, _ := once.Config.Seconds(gstorm.TimeLateness)
+		kept = max(kept, other)
+	}
+	set(once, gstorm.TimeRevises, string(rowkind.Upstream))
+	set(once, gstorm.TimeLateness, kept.Seconds())
 }
 
 // overwrites reports whether the results of a component reach a sink with a key, and no aggregate on the way adds them up.

@@ -58,6 +58,7 @@ func Definitions() []catalog.Definition {
 			{Name: retypedOption, Type: catalog.Texts, Doc: "the statements of `sql` with other types for the columns of undeclared files, or with reordered joins. They are run instead, unless there is state of those in `sql`"},
 			{Name: ViewsOption, Type: catalog.Texts, Doc: "the views that it reads from [other bolts](spec/sql.md#shared-views), each as the ids of its columns, a space and its name"},
 			{Name: plan.InlineInputsOption, Type: catalog.Texts, Doc: "with `views`: the component and the stream of each input that it has if it computes these views itself"},
+			{Name: CheckedOption, Type: catalog.Texts, Doc: "columns whose types it checks even if it does not read them, each after the name of its table"},
 			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
 		},
 		Streams: []catalog.Stream{
@@ -113,6 +114,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	made := catalog.Made{Outline: catalog.OnDefault(fields...), NewBolt: func() gstorm.Bolt {
 		own, _ := replan(statements) // it has worked above
 		_ = readViews(own, views)
+		checkColumns(own, v.Texts(CheckedOption))
 		q := &query{plan: own, stage: own.Stages[number]}
 		q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context)
 		q.flow.Observe()

@@ -87,6 +87,7 @@ type compiler struct {
 	files   map[*planner.Table]*file        // of those without a declaration
 	former  func(column string) bool        // see file
 	unnamed int
+	reads   map[*planner.Table][]tableRead
 	begin   int // the offset after Environment.Before
 }
 
@@ -99,6 +100,7 @@ func compile(text string, env Environment, former func(column string) bool) (*co
 	text = before + text
 	env.At.Line = max(env.At.Line, 1)
 	c := &compiler{script: newScript(text), begin: len(before), Job: &Job{}, env: env, former: former, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
+	c.reads = map[*planner.Table][]tableRead{}
 	c.catalog.Find, c.catalog.Reorder = c.find, env.Presented
 	c.shown, c.final = env.Presented, env.Final
 	c.addFunctions()
@@ -113,6 +115,7 @@ func compile(text string, env Environment, former func(column string) bool) (*co
 	if mistake, is := errors.AsType[*syntax.Error](err); is {
 		return c, gstorm.Problems{c.problem(gstorm.Error, mistake.At, mistake.Message)}
 	}
+	c.checkCommonColumns()
 	return c, nil
 }
 
@@ -134,6 +137,9 @@ func (c *compiler) problem(severity gstorm.Severity, at int, message string) gst
 
 // unboundedState begins the warning about an operator whose state grows for ever.
 const unboundedState = "unbounded state: "
+
+// ttlAdvice follows such a warning. It suggests no length, because only the user knows when a key can no longer return.
+const ttlAdvice = "exact results need that; SET '" + ttlOption + "' bounds it, but a key that returns after that time starts from nothing, and overwrites its result"
 
 // Summarize returns some problems with one warning in place of several about unbounded state.
 func Summarize(problems gstorm.Problems) gstorm.Problems {
@@ -214,7 +220,7 @@ func (c *compiler) statement(s *syntax.Statement) {
 	for _, state := range p.Unbounded {
 		warning := c.problem(gstorm.Warning, state.At, unboundedState+state.Text)
 		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
-			warning.Hint = fmt.Sprintf("SET '%s' = '1 day' drops keys that have not changed for that long", ttlOption)
+			warning.Hint = ttlAdvice
 		}
 		c.Warnings = append(c.Warnings, warning)
 	}
@@ -295,6 +301,7 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 		if stage.Call != nil {
 			own, options["stage"] = fmt.Sprintf("%s.call%d", id, i+1), i+1
 		}
+		c.noteReads(own, stage, p)
 		if reorders {
 			options[retypedOption] = append([]string{setReorder}, statements...)
 		}

@@ -197,7 +197,7 @@ func (c *standingCompiler) query(s *syntax.Statement) {
 	for _, state := range p.Unbounded {
 		warning := unboundedState + state.Text
 		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
-			warning += fmt.Sprintf(". SET '%s' = '1 day'; before the query drops keys that have not changed for that long", ttlOption)
+			warning += "; " + ttlAdvice
 		}
 		if !slices.Contains(c.Standing.Warnings, warning) {
 			c.Standing.Warnings = append(c.Standing.Warnings, warning)

@@ -1,12 +1,15 @@
 package job
 
 import (
+	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
@@ -59,4 +62,66 @@ func argumentsOf(stage *planner.Stage) []value.Field {
 		arguments = value.Type{}
 	}
 	return []value.Field{{Name: "arguments", Type: arguments}, {Name: "row", Type: value.Text.Type()}}
+}
+
+// A query only converts the columns that it reads. A mistyped row would then count for one query and be a dead letter of another, and its
+// corrected copy would count twice. So each query of a script checks the declared columns that any of them reads.
+
+// CheckedOption is the option of a bolt sql with the columns that it checks, each after the name of its table.
+const CheckedOption = "checked"
+
+// tableRead has the columns of a table that a bolt converts.
+type tableRead struct {
+	bolt    string
+	columns []string
+}
+
+func (c *compiler) noteReads(bolt string, stage *planner.Stage, p *planner.Plan) {
+	for _, in := range stage.Inputs {
+		if in.Table == nil || in.Table.Inferred || in.Table.Changes {
+			continue
+		}
+		read := tableRead{bolt: bolt}
+		for i, column := range storedColumns(in.Table) {
+			if takesAnything := column.Type.Kind == value.Text || column.Type.Kind == value.Any; !takesAnything && p.Reads(in.Table, i) {
+				read.columns = append(read.columns, column.Name.Text)
+			}
+		}
+		c.reads[in.Table] = append(c.reads[in.Table], read)
+	}
+}
+
+func storedColumns(t *planner.Table) []syntax.Column {
+	return slices.DeleteFunc(slices.Clone(t.Columns), func(c syntax.Column) bool { return c.Computed != nil })
+}
+
+// checkCommonColumns sets CheckedOption for the tables whose queries differ in the columns that they read.
+func (c *compiler) checkCommonColumns() {
+	byName := func(a, b *planner.Table) int { return strings.Compare(a.Name.Text, b.Name.Text) }
+	for _, t := range slices.SortedFunc(maps.Keys(c.reads), byName) {
+		var all []string
+		for _, read := range c.reads[t] {
+			all = append(all, read.columns...)
+		}
+		slices.Sort(all)
+		all = slices.Compact(all)
+		if !slices.ContainsFunc(c.reads[t], func(read tableRead) bool { return len(read.columns) < len(all) }) {
+			continue
+		}
+		for _, read := range c.reads[t] {
+			options := c.component(read.bolt).Implementation.Options
+			checked, _ := options[CheckedOption].([]string)
+			for _, column := range all {
+				checked = append(checked, t.Name.Text, column)
+			}
+			options[CheckedOption] = checked
+		}
+	}
+}
+
+// checkColumns has a plan check the columns in a value of CheckedOption.
+func checkColumns(p *planner.Plan, option []string) {
+	for ; len(option) >= 2; option = option[2:] {
+		p.Check(option[0], option[1])
+	}
 }

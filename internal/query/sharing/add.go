@@ -174,9 +174,13 @@ func (a *adding) addBolt(name string, readers []*reader) {
 		slices.Sort(r.Reads)
 	}
 	view, first := a.views[name], readers[0].component
+	options := map[string]any{"sql": view.Statements}
+	if checked := first.Implementation.Options[job.CheckedOption]; checked != nil {
+		options[job.CheckedOption] = checked
+	}
 	a.readers = append(a.readers, &reader{view, &gstorm.Component{
 		ID: BoltID(name), Kind: gstorm.BoltKind, Class: job.Builtin, Parallelism: first.Parallelism, Tasks: first.Tasks, At: first.At,
-		Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: job.Builtin, Options: map[string]any{"sql": view.Statements}},
+		Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: job.Builtin, Options: options},
 		Config:         gstorm.Config{gstorm.CallSignature: view.signature(name), gstorm.NetChanges: true},
 	}})
 }

@@ -72,7 +72,7 @@ func (l Layout) Closure(names []string) []string {
 // Continues reports whether a stored view computes nothing but what the current one of its name would. A column that only a former reader has
 // needed may have got another type since, and the rows that fail by the former type would be missing for all readers.
 func (q *Query) Continues(name string, current *Query) bool {
-	if slices.Equal(q.Statements[1:], current.Statements[1:]) { // the first has the columns
+	if q.hasDeclarations(current.Statements) {
 		return slices.Equal(q.Inputs, current.Inputs)
 	}
 	whole := current.newView(name, nil)
@@ -98,7 +98,7 @@ func (l Layout) wire(p *plan.Plan, keepsIdle bool) (*plan.Plan, error) {
 			idle(c)
 			return keepsIdle
 		case c.IsSharedView():
-			c.Implementation.Options = map[string]any{"sql": view.Statements}
+			c.Implementation.Options = view.optionsFor(c.Implementation.Options)
 			c.Config = c.Config.Merge(gstorm.Config{gstorm.CallSignature: view.signature(name)})
 			err = view.wire(&c.Component, view.Reads, l.Views)
 		case l.Readers[c.ID] != nil:
@@ -117,6 +117,20 @@ func (l Layout) wire(p *plan.Plan, keepsIdle bool) (*plan.Plan, error) {
 		return nil, failure
 	}
 	return wired, err
+}
+
+// optionsFor returns the options of a view's bolt, given those that it has for empty state.
+func (q *Query) optionsFor(fresh map[string]any) map[string]any {
+	options := map[string]any{"sql": q.Statements}
+	if checked := fresh[job.CheckedOption]; checked != nil && q.hasDeclarations(plan.Names(fresh["sql"])) { // otherwise its types may be outdated
+		options[job.CheckedOption] = checked
+	}
+	return options
+}
+
+// hasDeclarations reports whether a view has the statements of another, apart from the first, which has the columns that are read.
+func (q *Query) hasDeclarations(statements []string) bool {
+	return len(q.Statements) > 0 && len(statements) > 0 && slices.Equal(q.Statements[1:], statements[1:])
 }
 
 // idle makes a bolt without input and state of a view's.

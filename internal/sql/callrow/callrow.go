@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -67,10 +68,19 @@ func Readable(values json.RawMessage, signature []string) json.RawMessage {
 	return text
 }
 
+// callOf returns the text of a call without the conditions before it.
+func callOf(signature []string) string {
+	call, _, _ := strings.Cut(signature[0], " WHERE ")
+	return call
+}
+
+// SkipsCondition reports whether another version of a query has other conditions before the call, which a converted row has not passed.
+func SkipsCondition(from, to []string) bool { return from[0] != to[0] && to[0] != callOf(to) }
+
 // Convert returns the row for another version of its query, or why that version can't use the call.
 func Convert(text string, from, to []string) (string, error) {
-	if from[0] != to[0] {
-		return "", fmt.Errorf("it has the arguments of %s, and the query now calls %s", from[0], to[0])
+	if callOf(from) != callOf(to) {
+		return "", fmt.Errorf("it has the arguments of %s, and the query now calls %s", callOf(from), callOf(to))
 	}
 	row, unused := read(text), slices.Clone(from[1:])
 	if len(row) < len(unused) {

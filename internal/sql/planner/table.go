@@ -213,6 +213,31 @@ func (p *planner) scan(t *Table, at int) *relation {
 	return r
 }
 
+// Check has the plan fail the rows of a table whose value in a column does not have its type, also if nothing reads that. It changes no
+// stored row. The plan can't be described afterwards.
+func (p *Plan) Check(table, column string) {
+	for _, s := range p.Stages {
+		isChecked := map[int]bool{} // one scan of a table is enough
+		walk(s.Root, 0, func(n *operator.Node, _ int) {
+			step, isScan := n.Operator.(*operator.Project)
+			if !isScan || len(n.Inputs) > 0 || n.Source < 0 || isChecked[n.Source] {
+				return
+			}
+			t := s.Inputs[n.Source].Table
+			stored := slices.DeleteFunc(slices.Clone(t.Columns), func(c syntax.Column) bool { return c.Computed != nil })
+			i := slices.IndexFunc(stored, func(c syntax.Column) bool { return c.Name.Text == column })
+			if isChecked[n.Source] = true; t.Name.Text != table || i < 0 || p.Reads(t, i) {
+				return
+			}
+			read := reader(i, stored[i], t.Changes, t.Inferred, &p.Context.Values)
+			step.Columns[i] = func(tuple value.Row) any {
+				read(tuple)
+				return nil
+			}
+		})
+	}
+}
+
 // HasEventTime reports whether the table has a watermark for its source to keep. One for a column such as CURRENT_TIMESTAMP is
 // the processing time.
 func (t *Table) HasEventTime() bool {

@@ -2,6 +2,8 @@
 // revise the results of its windows. Package tables passes that through a topology.
 package rowkind
 
+import "time"
+
 // Outline describes the default stream of a bolt. The zero value is for events.
 type Outline struct {
 	// Table says that rows replace or delete earlier ones.
@@ -24,6 +26,8 @@ type Window struct {
 	Bounds []string
 	// Fixed are the fields that no further row of the window and its group can change, including Bounds.
 	Fixed []string
+	// Longest is the length of its longest window; 0: it is not known.
+	Longest time.Duration
 	// Most is the highest Revision that the bolt can have without a declaration, or Always if it has one.
 	Most Revision
 	// Obstacle is a clause that says why Most is Never or AfterEnd.
