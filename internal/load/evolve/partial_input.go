@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 )
 
-// warnOfPartialInput names the consumers that get a reset spout's tuples twice, and the new queries that do not get those so far.
+// warnOfPartialInput names the consumers that get a reset spout's tuples twice, and the new queries and steps that do not get those so far.
 func (r *rebuilding) warnOfPartialInput(edits []edit) {
 	for _, e := range edits {
 		spout := r.version.Component(r.ids[e.from.component])
@@ -27,13 +27,31 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 	}
 	for i, row := range r.Rows {
 		n := r.part(row.State)
-		if n == nil || n.of == nil || n.Kind != queryKind || !r.startsEmpty(n.ID) {
+		if n == nil || n.of == nil || !r.startsEmpty(n.ID) {
 			continue
 		}
-		if slices.ContainsFunc(r.version.EdgesInto(n.ID), func(e plan.Edge) bool { return !r.isTable(e) && r.hasPast(e.From) }) {
+		missesRows := slices.ContainsFunc(r.version.EdgesInto(n.ID), func(e plan.Edge) bool { return !r.isTable(e) && r.hasPast(e.From) })
+		if missesRows && n.Kind == queryKind {
 			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, shortName(n.ID))
+		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] {
+			r.warnOfNewStep(n)
 		}
 	}
+}
+
+// warnOfNewStep says what a step misses that is added to a job with state.
+func (r *rebuilding) warnOfNewStep(n *part) {
+	var consequence string
+	switch n.Kind {
+	case "once", "dedupe":
+		consequence = "it passes their duplicates"
+	case "window", "count", "join":
+		consequence = "its results lack them"
+	default:
+		return
+	}
+	r.Warnings = append(r.Warnings, fmt.Sprintf("%s is new and has not seen the rows of earlier runs, so %s: %s --write computes it from the history of its sources",
+		n.ID, consequence, rebuildChoice(shortName(n.ID))))
 }
 
 // recounting returns the first components after one that keep what they have got before.

@@ -203,13 +203,13 @@ func (r *revision) apply() {
 	} else if r.rows.Window.Replaces && r.overwrites(r.bolt, map[string]bool{}) {
 		set(r.bolt, gstorm.TimeRevises, string(rowkind.Guarded))
 	}
-	if !r.corrects() {
-		return
-	}
 	for _, step := range r.deduplications {
 		if step.Implementation.Name == "once" {
 			r.extendMemory(step)
 		}
+	}
+	if !r.corrects() {
+		return
 	}
 	if r.bolt.Implementation.Name == "sql" { // it emits corrections at ticks, too
 		set(r.bolt, gstorm.TopologyTickFreq, cmp.Or(r.bolt.Config[gstorm.TopologyTickFreq], 1))
@@ -226,8 +226,13 @@ const floorSlack = 24 * time.Hour
 
 // extendMemory has a bolt once keep its keys for as long as the bolt's windows take a row.
 func (r *revision) extendMemory(once *gstorm.Component) {
-	allowed, _, _ := r.configOf(r.bolt).Seconds(gstorm.TimeLateness)
-	kept := allowed + cmp.Or(r.rows.Window.Longest, allowed) + min(allowed, floorSlack)
+	kept := r.rows.Window.Longest
+	if r.corrects() {
+		allowed, _, _ := r.configOf(r.bolt).Seconds(gstorm.TimeLateness)
+		kept = allowed + cmp.Or(kept, allowed) + min(allowed, floorSlack)
+	} else if kept <= withinOf(once) || !r.hasEventTime(r.bolt, map[string]bool{}) {
+		return
+	}
 	if once.Config[gstorm.TimeRevises] != nil { // for another window
 		other, _, _ := once.Config.Seconds(gstorm.TimeLateness)
 		kept = max(kept, other)

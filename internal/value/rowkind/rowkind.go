@@ -68,5 +68,5 @@ const MessageKey = "message key"
 // Operation is the field of a change that says whether it is an insert or a delete.
 const Operation = "operation"
 
-// Upstream is Never for a deduplication before windows that late rows correct. It has to know a duplicate for as long as these would count it.
+// Upstream is Never for a deduplication before windows that take rows for longer than its own period. It has to know a duplicate for as long as these would count it.
 const Upstream Revision = "upstream"
