@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -103,6 +104,7 @@ func TestRecordsAreReadHoweverTheyAreSaved(t *testing.T) {
 		"a torn line that could go on":  {text: `{"a":"x","n":1}` + "\n" + `{"a":"?","n":` + "\n" + `{"a":"y","n":2}`, want: []string{one, two}, losses: []string{"FILE, line 2: it is not JSON: unexpected EOF"}},
 		"a torn record over lines":      {text: "{\n  \"a\": \"x\",\n  \"n\": 1\n}\n{\n  \"a\": \"y\",\n  \"n", want: []string{one}, losses: []string{"FILE, line 5: it is not JSON: unexpected EOF"}},
 		"a broken record over lines":    {text: "{\n  \"a\": \"x\"\n  \"n\": 1\n}\n{\"a\":\"y\",\"n\":2}", want: []string{two}, losses: []string{"FILE, line 1: it is not JSON: invalid character '\"' after object key:value pair"}},
+		"a list with a null":            {text: `[{"a":"x","n":1},null,"a,\"]",{"a":"y","n":2}]`, want: []string{one, two}, losses: slices.Repeat([]string{"FILE, line 1: it is not a JSON object"}, 2)},
 		"a list that was cut":           {text: `[{"a":"x","n":1},{"a":"y","n":2}`, want: []string{one, two}, losses: []string{"FILE, line 1: the list of records has no end: the file is incomplete"}},
 		"other lines": {text: "# from yesterday\n" + `{"a":"x","n":1}` + "\n[INFO] done\n" + `{"a":"y","n":2}`, want: []string{one, two}, losses: []string{
 			"FILE, line 1: it is not JSON: invalid character '#' looking for beginning of value", "FILE, line 3: it is not JSON: invalid character 'I' looking for beginning of value"}},

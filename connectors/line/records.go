@@ -2,6 +2,7 @@ package line
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -255,6 +256,9 @@ func (r *records) wholeLine(l *Line) (ok bool) {
 // size returns the length of the record at the beginning of the text.
 func (r *records) size() (int, error) {
 	if r.text[0] != '{' && r.text[0] != '[' {
+		if r.lists > 0 {
+			return r.scalarEnd()
+		}
 		return r.lineEnd(0)
 	}
 	r.indent = r.column
@@ -282,6 +286,31 @@ func (r *records) size() (int, error) {
 			return r.torn()
 		}
 	}
+}
+
+// scalarEnd returns the length of an element of a list that is no record, such as null. For invalid text it is that of the line.
+func (r *records) scalarEnd() (int, error) {
+	quoted, escaped := false, false
+	for i := 0; i <= r.longest; i++ {
+		c, err := r.at(i)
+		if err != nil || c == '\n' {
+			break
+		}
+		switch {
+		case escaped:
+			escaped = false
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+			escaped = c == '\\'
+		case c == ',' || c == ']':
+			if json.Valid(r.text[:i]) {
+				return i, nil
+			}
+			return r.lineEnd(0)
+		}
+	}
+	return r.lineEnd(0)
 }
 
 // lineEnd returns the end of the line with the byte i.

@@ -3,6 +3,7 @@ package job
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -258,4 +259,39 @@ func TestStateOfACrossProductKeepsTheWrittenOrder(t *testing.T) {
 	fresh.plan, fresh.flow = k.plan, k.flow
 	fresh.add("c", 1, 2)
 	fresh.expect("10 | 20")
+}
+
+// A subquery is grouped by the whole outer row, and its result has that row's key. So the former row has to go before the new one comes.
+func TestNetChangesOfSubqueriesKeepTheOuterKey(t *testing.T) {
+	t.Parallel()
+	for seed := range seed.Range(cases.Of(60 * *seeds)) {
+		r, id := rand.New(rand.NewPCG(uint64(seed), 25)), int64(0)
+		d := draftOf(derive(r, "SELECT k, <value> FROM changing x"))
+		each := &hosted{T: t, draft: d, state: checkpoint{}}
+		net := &hosted{T: t, draft: d, state: checkpoint{}, pace: &operator.Pace{Nets: true}, deferral: &operator.Deferral{}}
+		each.rescale(1)
+		net.rescale(pick(r, 1, 3))
+		for range 6 {
+			tuples := each.randomTuples(r, &id, 1+r.IntN(6))
+			for _, h := range []*hosted{each, net} {
+				h.push(tuples, 1)
+				h.advance(1, func() {})
+			}
+			if want, got := each.table(), net.table(); !maps.Equal(want, got) {
+				t.Fatalf("%s with %d tasks\n got: %v\nwant: %v", d.query, len(net.tasks), got, want)
+			}
+		}
+	}
+}
+
+// table returns the second column of the results by the first, as a sink with that key keeps it.
+func (h *hosted) table() map[string]string {
+	rows := map[string]string{}
+	for _, change := range h.results {
+		cells := strings.Fields(strings.Trim(change, "[]"))
+		if rows[cells[0]] = cells[1]; cells[2] == "delete" {
+			delete(rows, cells[0])
+		}
+	}
+	return rows
 }

@@ -79,6 +79,9 @@ func (o *Analytic) Apply(c *Context, _ int, changes []Change) (result []Change) 
 		slices.Sort(e.keys)
 		if u := (&update{Analytic: o, budget: c.Budget, partition: partition, changes: e.deleted}); u.atOnce(e.keys) {
 			result = append(result, u.changes...)
+		} else if _, left := o.Rows.First(partition); left == nil {
+			result = append(o.takeDeleted(result, partition), e.deleted...)
+			o.Stale.Put(alwaysDue+partition, nil)
 		} else {
 			o.postpone(c, partition, e)
 		}

@@ -80,17 +80,23 @@ func (o *Analytic) Advance(c *Context, emit Emit) {
 	})
 }
 
+// takeDeleted appends the deferred retractions of a partition, and forgets them.
+func (o *Analytic) takeDeleted(changes []Change, partition string) []Change {
+	o.Deleted.Scan(partition, "", func(_ string, e value.Row) bool {
+		changes = appendEmitted(changes, e, -1)
+		return true
+	})
+	o.Deleted.Clear(partition)
+	return changes
+}
+
 // insertsAtOnce is the size of the steps of a partition that only gets more rows.
 const insertsAtOnce = 64
 
 // catchUp emits the deferred changes of a partition, given its entry of Stale, or those of its next portion. It returns their number.
 func (o *Analytic) catchUp(c *Context, partition string, keys value.Row, inPortions bool, emit Emit) int {
 	u := &update{Analytic: o, budget: c.Budget, partition: partition, left: math.MaxInt}
-	o.Deleted.Scan(partition, "", func(_ string, e value.Row) bool {
-		u.changes = appendEmitted(u.changes, e, -1)
-		return true
-	})
-	o.Deleted.Clear(partition)
+	u.changes = o.takeDeleted(nil, partition)
 	u.summarize()
 	if inPortions {
 		u.extend(keys[0].(string))

@@ -146,6 +146,7 @@ func (g *Group) open(c *Context, change Change) (key string, e value.Row) {
 func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 	g.touched.reset()
 	var withdrawn []Change
+	defers := g.Nets && c.pacer.defers
 	for _, change := range changes {
 		if change.Sign < 0 && g.Revisable {
 			withdrawn = g.withdraw(c, withdrawn, change.Row)
@@ -155,9 +156,11 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 		if e == nil {
 			continue
 		}
-		if g.Nets && c.pacer.defers {
+		if defers {
 			g.postpone(c, key, e)
-		} else if !g.Windowed && !g.touched.has(key) {
+		}
+		mayEnd := e[groupRows].(int64)+int64(change.Sign) <= 0
+		if (!defers || mayEnd) && !g.Windowed && !g.touched.has(key) {
 			g.touched.add(key, e)
 		}
 		var arrival int64
@@ -173,6 +176,9 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 	result := c.room(2 * len(g.touched.keys))
 	for i, key := range g.touched.keys {
 		e := g.touched.values[i]
+		if hasEnded := e[groupRows].(int64) <= 0 && !g.permanent(e); defers && !hasEnded {
+			continue
+		}
 		if g.TTL != nil && !g.permanent(e) {
 			g.TTL.touch(c, key)
 		}

@@ -26,7 +26,7 @@ func expireKept(index *Table, to int64, forget func(key string)) {
 
 // SessionsBefore is WindowsBefore for the node of Sessions.
 func SessionsBefore(input *Node) *Node {
-	n := beforeSteps(input)
+	n := BeforeSteps(input)
 	if _, is := n.Operator.(*Sessions); !is {
 		return nil
 	}

@@ -22,20 +22,22 @@ type Lateness interface {
 	Corrected()
 }
 
-// WindowsBefore returns the Windows that make the windows of an input, with only Filter, Project and Expand between
+// WindowsBefore returns the Windows that make the windows of an input, with only Filter, Project, Expand and calls between
 // them; nil: there is none.
 func WindowsBefore(input *Node) *Windows {
-	switch o := beforeSteps(input).Operator.(type) {
+	switch o := BeforeSteps(input).Operator.(type) {
 	case *Windows:
 		return o
 	case *Panes:
+		return o.Windows
+	case *Map:
 		return o.Windows
 	}
 	return nil
 }
 
-// beforeSteps returns the first node from n down that is no Filter, Project or Expand, or else the leaf.
-func beforeSteps(n *Node) *Node {
+// BeforeSteps returns the first node from n down that is no Filter, Project or Expand, or else the leaf.
+func BeforeSteps(n *Node) *Node {
 	for ; len(n.Inputs) == 1; n = n.Inputs[0] {
 		switch n.Operator.(type) {
 		case *Filter, *Project, *Expand:
@@ -98,6 +100,15 @@ func (w *Windows) admits(c *Context, in pane) bool {
 		return !c.judge(g, true)
 	}
 	return true
+}
+
+// admits is Windows.admits for a row that is in one of its windows already.
+func (m *Map) admits(c *Context, row value.Row) bool {
+	at := timeAt(row, m.Windows.Time)
+	if m.TimeIsEnd {
+		at--
+	}
+	return m.Windows.admits(c, m.Windows.paneAt(at))
 }
 
 func (g *Group) floor(c *Context) int64 { return c.lateness.Floor() - g.Clock.Delay }

@@ -14,6 +14,9 @@ import (
 // Rows are still applied and undone singly. What an operator has emitted is always in its state, so the result is right after the next
 // flush, whichever changes were deferred. So each task decides that alone, but all flush together.
 //
+// The end of a group or partition is never deferred. Its successor can have the same key in the result, as when a correlated subquery is
+// grouped by the whole outer row, and a sink would delete that successor.
+//
 // The pace goes by work, which is the number of rows that operators have emitted or read, because the core has no clock.
 
 // Pace says when a flow flushes, in microseconds. The end of the input always does. With the zero value, each Advance does.
@@ -197,15 +200,21 @@ func (t *Top) flush(c *Context, emit Emit) {
 	for key, emitted := t.stale.First(""); emitted != nil && !t.stale.Stops(key); key, emitted = t.stale.Next("", key) {
 		t.stale.Put(key, nil)
 		c.pacer.work -= workPerKey
-		emit(func() (changes []Change) {
-			for pair := range slices.Chunk(emitted, 2) {
-				changes = appendRanked(c, changes, pair[0].([]any), pair[1].(int64), -1)
-			}
+		emit(func() []Change {
+			changes := appendRetractions(c, nil, emitted)
 			t.ranks.reset()
 			current, _ := t.first(key)
 			return consolidate(appendMissing(c, changes, current, nil, 1))
 		})
 	}
+}
+
+// appendRetractions retracts the emitted rows of a partition, given its entry of stale.
+func appendRetractions(c *Context, changes []Change, emitted value.Row) []Change {
+	for pair := range slices.Chunk(emitted, 2) {
+		changes = appendRanked(c, changes, pair[0].([]any), pair[1].(int64), -1)
+	}
+	return changes
 }
 
 // FlushGroups emits the net changes of all groups and ranks of a restored flow, and changes no time. It returns those of the result.

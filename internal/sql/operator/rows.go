@@ -1,6 +1,8 @@
 package operator
 
 import (
+	"slices"
+
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -68,6 +70,11 @@ type Map struct {
 	Width int
 	// Fill sets all values of a new row, which has Width of them.
 	Fill func(to, from value.Row)
+	// Windows are those into which an earlier stage has put the rows; nil: none. This stage has their state, and so decides which rows are
+	// late. Their Time is a column of the new row.
+	Windows *Windows
+	// TimeIsEnd says that the rows have lost their time, so that this column is the end of their window.
+	TimeIsEnd bool
 }
 
 // Apply implements Operator.
@@ -77,7 +84,10 @@ func (m *Map) Apply(c *Context, _ int, changes []Change) []Change {
 		m.Fill(row, changes[i].Row)
 		changes[i].Row = row
 	}
-	return changes
+	if m.Windows == nil {
+		return changes
+	}
+	return slices.DeleteFunc(changes, func(change Change) bool { return !m.admits(c, change.Row) })
 }
 
 // Filter keeps the rows for which a condition is true.

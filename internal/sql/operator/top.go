@@ -103,6 +103,10 @@ func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
 		}
 		before := t.before.values[i]
 		if t.postpones(c, partition, len(before), func(i int) (value.Row, int64) { return before[i].row, before[i].rank }) {
+			if len(after) == 0 {
+				result = appendRetractions(c, result, t.stale.Get(partition))
+				t.stale.Put(partition, nil)
+			}
 			continue
 		}
 		if !t.Windowed {

@@ -24,8 +24,10 @@ type Windows struct {
 // pane stands for the times that are in the same windows, by the ends of the first and the last one.
 type pane struct{ first, last int64 }
 
-func (w *Windows) paneOf(row value.Row) pane {
-	at := timeAt(row, w.Time) - w.Offset
+func (w *Windows) paneOf(row value.Row) pane { return w.paneAt(timeAt(row, w.Time)) }
+
+func (w *Windows) paneAt(at int64) pane {
+	at -= w.Offset
 	if w.Cumulative {
 		return pane{value.Floor(at, w.Step) + w.Step + w.Offset, value.Floor(at, w.Size) + w.Size + w.Offset}
 	}

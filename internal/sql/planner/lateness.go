@@ -26,6 +26,31 @@ func (p *planner) revise(step *operator.Group, r, next *relation) {
 	}
 }
 
+// passWindows tells the stage that gets the answers of a call, at some node, of the windows of the rows r before the call.
+func passWindows(r *relation, answers *operator.Map, n *operator.Node) {
+	windows := operator.WindowsBefore(r.node)
+	if windows == nil || !windows.Timed || r.updating {
+		return
+	}
+	maker, passed := operator.BeforeSteps(r.node), *windows
+	columns, time := windowColumns(maker), notesOf(maker).layout[windows.Time]
+	if !slices.Contains(r.layout, time) {
+		time = columns[1]
+	}
+	if passed.Time = slices.Index(r.layout, time); passed.Time >= 0 {
+		answers.Windows, answers.TimeIsEnd, notesOf(n).window = &passed, time == columns[1], columns
+	}
+}
+
+// windowColumns returns the columns windowNames of a node that makes windows, or gets them from a call.
+func windowColumns(n *operator.Node) []*column {
+	if passed := notesOf(n).window; passed != nil {
+		return passed
+	}
+	layout := notesOf(n).layout
+	return layout[len(layout)-len(windowNames):]
+}
+
 // soleSessions returns the sessions of a group's input, if no two of them can share a group with some key; otherwise nil.
 func soleSessions(input *operator.Node, key []*column) *operator.Sessions {
 	n := operator.SessionsBefore(input)
@@ -98,16 +123,16 @@ func withRevisedWindows(columns []*column, n *operator.Node) []*column {
 			if !o.Revises { // its partition is in the key of its group otherwise
 				return
 			}
-		case *operator.Windows, *operator.Panes:
+		case *operator.Windows, *operator.Panes, *operator.Map:
 			windows := operator.WindowsBefore(n)
-			if step = windows.Step; windows.Cumulative {
+			if windows == nil || windows.Cumulative {
 				return
 			}
+			step = windows.Step
 		default:
 			return
 		}
-		layout := notesOf(n).layout
-		window := layout[len(layout)-len(windowNames):]
+		window := windowColumns(n)
 		if slices.ContainsFunc(columns, func(c *column) bool { return identifiesWindow(&term{column: c}, window, step) }) {
 			columns = slices.Concat(columns, window)
 		}
@@ -171,13 +196,23 @@ func replacesWindows(n *operator.Node) bool {
 		if !o.Windowed {
 			return false
 		}
-		return operator.WindowsBefore(n.Inputs[0]) != nil || replacesWindows(n.Inputs[0])
+		return passesWindows(n.Inputs[0]) || replacesWindows(n.Inputs[0])
 	case *operator.Top:
-		if o.Windowed && operator.WindowsBefore(n.Inputs[0]) != nil {
+		if o.Windowed && passesWindows(n.Inputs[0]) {
 			return true
 		}
 	}
 	return slices.ContainsFunc(n.Inputs, replacesWindows)
+}
+
+// passesWindows reports whether the rows of a node are in windows other than sessions, also through joins and unions.
+func passesWindows(n *operator.Node) bool {
+	n = operator.BeforeSteps(n)
+	switch n.Operator.(type) {
+	case *operator.Join, operator.Pass:
+		return slices.ContainsFunc(n.Inputs, passesWindows)
+	}
+	return operator.WindowsBefore(n) != nil
 }
 
 // Window describes the results of the stage's windows; nil: it has none of event time.
@@ -273,6 +308,9 @@ func staysTrue(t *term, key []*column) bool {
 func (p *Plan) fixedColumns(n *operator.Node, group *operator.Group) (bounds, fixed []string) {
 	key, windows := notesOf(n).layout[:len(group.Key)], operator.WindowsBefore(n.Inputs[0])
 	identifying := tree.WithWindows([]*column{notesOf(n.Inputs[0]).layout[group.Window]}, n)
+	if !windows.Cumulative { // a call hides them from the tree
+		identifying = append(identifying, notesOf(operator.BeforeSteps(n.Inputs[0])).window...)
+	}
 	for i, c := range p.result {
 		if !isFixed(&term{column: c}, key) {
 			continue

@@ -26,6 +26,7 @@ type notes struct {
 	exchange string    // see logical.Node
 	packed   []*column // the right side of ASOF JOIN
 	order    []*column // of a rank
+	window   []*column // the columns of operator.Map.Windows
 	// reads has all that a filter, projection or group computes, and passes the columns of its input that its result has. Both are nil for other nodes.
 	reads   []*term
 	passes  []*column

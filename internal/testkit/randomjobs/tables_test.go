@@ -40,6 +40,7 @@ type tableJob struct {
 var tableJobs = []func(*tableJob, *rand.Rand){
 	(*tableJob).flow, (*tableJob).flow, (*tableJob).flow, (*tableJob).query, (*tableJob).queryWithCondition, (*tableJob).queryWithOption, (*tableJob).orderedQuery,
 	(*tableJob).sessionFlow, (*tableJob).sessionQuery, (*tableJob).innerJoinFlow, (*tableJob).leftJoinFlow, (*tableJob).joinQuery, (*tableJob).deduplicatedQuery,
+	(*tableJob).queryWithCall,
 }
 
 const viewAggregates = "count(*) AS n, sum(id) AS ids, max(v) AS most"
@@ -127,6 +128,17 @@ func (j *tableJob) deduplicatedQuery(r *rand.Rand) {
 	j.query(r)
 	j.Form = "WITH twice AS (SELECT t.* FROM t, UNNEST(ARRAY[1, 2])), d AS (SELECT * FROM twice QUALIFY row_number() OVER (PARTITION BY id ORDER BY ts) = 1) " +
 		strings.Replace(j.Form, "(t, ts", "(d, ts", 1)
+}
+
+// queryWithCall has its windows and their aggregate in two stages.
+func (j *tableJob) queryWithCall(r *rand.Rand) {
+	j.query(r)
+	j.Form = strings.Replace(j.Form, "sum(id)", "sum(CAST(same(id) AS BIGINT))", 1)
+	declare := j.declare
+	j.declare = func(b *gstorm.Builder, spout *gstorm.Declarer, tasks func() int) {
+		b.SQLFunction("same", func(arguments ...any) (any, error) { return arguments[0], nil })
+		declare(b, spout, tasks)
+	}
 }
 
 // queryWithCondition has the default lateness, because no result is taken back.
