@@ -88,6 +88,7 @@ type compiler struct {
 	former  func(column string) bool        // see file
 	unnamed int
 	reads   map[*planner.Table][]tableRead
+	written []writtenTable
 	begin   int // the offset after Environment.Before
 }
 
@@ -116,6 +117,7 @@ func compile(text string, env Environment, former func(column string) bool) (*co
 		return c, gstorm.Problems{c.problem(gstorm.Error, mistake.At, mistake.Message)}
 	}
 	c.checkCommonColumns()
+	c.warnOfStaleReads()
 	return c, nil
 }
 

@@ -300,10 +300,12 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 		syntax.Fail(name.At, "there is no table %s to insert into%s", name.Text, syntax.Meant(name.Text, slices.Sorted(maps.Keys(c.catalog.Tables))))
 	}
 	id, sink := c.run(s, p, t.Name.Text+".sql"), t.Name.Text+".sink"
+	c.written = append(c.written, writtenTable{t, name.At})
 	if replacesFile(t.Table, p) {
 		c.addFileView(t.Table, p, id, name.At)
 		return id
 	}
+	c.warnOfRepeatedKeys(t.Table, p, name.At)
 	o := optionsOf(t.Table)
 	delete(o, replaceOption)
 	c.messageFormat(t.Table, o, false)
@@ -325,6 +327,22 @@ func (c *compiler) insert(s *syntax.Statement, p *planner.Plan) string {
 		earlier.Inputs = append(earlier.Inputs, sinkInput(t.Table, builtin, o, p, last)...)
 	}
 	return id
+}
+
+// writtenTable is a table, and the offset of an INSERT into it.
+type writtenTable struct {
+	*planner.Table
+	at int
+}
+
+// warnOfStaleReads names the tables that the script writes, and whose source ends without waiting for these rows.
+func (c *compiler) warnOfStaleReads() {
+	for _, t := range c.written {
+		if _, isRead := c.sources[t.Table]; isRead && t.Bounded {
+			c.warn(t.at, "the job also reads "+t.Name.Text+", and misses the rows and updates that this statement writes",
+				"make this query a view, and read that in both statements")
+		}
+	}
 }
 
 // sinkOf returns the built-in bolt of a table, and changes the options for it; "": it needs none.

@@ -51,6 +51,16 @@ func replacesFile(t *syntax.Table, p *planner.Plan) bool {
 	return replaces
 }
 
+// warnOfRepeatedKeys names a table in a file that has a key, and gets each row appended. Released jobs rely on that default.
+func (c *compiler) warnOfRepeatedKeys(t *syntax.Table, p *planner.Plan, at int) {
+	o := optionsOf(t)
+	connector := o.connector(t)
+	if isFile := connector == "filesystem" || connector == parquet; isFile && o[replaceOption] == nil && p.RepeatsKeys() {
+		c.warn(at, "rows are appended to the file of "+t.Name.Text+", so it keeps all rows with the same PRIMARY KEY",
+			"set '"+replaceOption+"' = 'true' to keep the latest, or 'false' if that is meant")
+	}
+}
+
 // addFileView adds the view of a table for which replacesFile holds. query is the ID of the bolt that emits its rows.
 func (c *compiler) addFileView(t *syntax.Table, p *planner.Plan, query string, at int) {
 	if other := c.component(t.Name.Text); other != nil {

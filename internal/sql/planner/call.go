@@ -201,7 +201,7 @@ func (p *passedRows) imported(result any) any {
 func (p *Plan) OrderKeys() map[int][]string {
 	found, last := map[int][]string{}, p.Stages[len(p.Stages)-1]
 	var key []*column
-	if p.overwrites && !p.Updating {
+	if p.RepeatsKeys() {
 		key = tree.ColumnsAt(last.Root, p.Key)
 	}
 	last.findOrderKeys(last.Root, key, found)

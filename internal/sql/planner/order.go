@@ -241,7 +241,7 @@ func (p *Plan) ArrivalReaders() (nodes []*operator.Node) {
 		case *operator.Latest:
 			reads = orderDecides(tree.ColumnsAt(n.Inputs[0], o.Key), n.Inputs[0])
 		}
-		if isOverwritten := n == root && p.overwrites && !p.Updating; reads || isOverwritten {
+		if isOverwritten := n == root && p.RepeatsKeys(); reads || isOverwritten {
 			nodes = append(nodes, n)
 		}
 	})

@@ -106,6 +106,9 @@ type Plan struct {
 	result     []*column
 }
 
+// RepeatsKeys reports whether a result that only appends can have several rows with the primary key of its sink.
+func (p *Plan) RepeatsKeys() bool { return p.overwrites && !p.Updating }
+
 // TimeColumn is the column with the event time of rows.
 type TimeColumn struct {
 	Index  int   // -1: there is none
