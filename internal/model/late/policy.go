@@ -161,21 +161,28 @@ func (p *Policy) Evict(end int64) {
 // Splits reports whether a window with some start may have had rows that an earlier run has deleted; false for nil.
 func (p *Policy) Splits(start int64) bool { return p != nil && start <= p.Flushed }
 
-// Split says what a run loses because the end of an earlier run's input has deleted state.
+// Split says what a run loses because the end of an earlier run's input has deleted state, and how to avoid that.
 type Split string
+
+const (
+	orLateness    = ": run the job with --catch-up, which closes nothing, or see the option for allowed lateness in the manual"
+	orNoWatermark = ": run the job with --catch-up, which lets rows wait for the watermark, or remove WATERMARK FOR, so that OVER corrects its results; then rebuild the query"
+)
 
 // The splits, by operator.
 const (
-	SplitWindow Split = "this run has rows for a window that the end of an earlier run's input has closed, so the window gets a second, partial result"
-	SplitJoin   Split = "this run has rows within the join's interval of an earlier run, at whose end the join has deleted its rows, so matches can be missing"
-	splitFilter Split = "this run has rows for a window that the end of an earlier run's input has emitted, and its row stays in the table if the new result fails the filter"
+	SplitWindow Split = "this run has rows for a window that the end of an earlier run's input has closed, so the window gets a second, partial result" + orLateness
+	SplitJoin   Split = "this run has rows within the join's interval of an earlier run, at whose end the join has deleted its rows, so matches can be missing" + orLateness
+	SplitOrder  Split = "this run has older rows than an earlier run, whose end has released its rows, so results in the order of event time can be wrong" + orNoWatermark
+	SplitLead   Split = "the end of an earlier run's input has given the last row of each partition no lead, and this run has further rows" + orNoWatermark
+	splitFilter Split = "this run has rows for a window that the end of an earlier run's input has emitted, and its row stays in the table if the new result fails the filter" + orLateness
 )
 
 // WarnOfSplit is called when a row is taken although Splits holds.
 func (p *Policy) WarnOfSplit(s Split) {
 	if !p.warnedOfSplit {
 		p.warnedOfSplit = true
-		p.Warn(string(s) + ": run the job with --catch-up, which closes nothing, or see the option for allowed lateness in the manual")
+		p.Warn(string(s))
 	}
 }
 

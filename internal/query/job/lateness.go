@@ -29,6 +29,13 @@ func (l lateness) Guards() bool            { return l.Policy.Guards }
 func (l lateness) Refusal() string         { return late.Refusal().Cause() }
 func (l lateness) WarnOfSplitWindow()      { l.WarnOfSplit(late.SplitWindow) }
 func (l lateness) WarnOfSplitJoin()        { l.WarnOfSplit(late.SplitJoin) }
+func (l lateness) WarnOfSplitOrder()       { l.WarnOfSplit(late.SplitOrder) }
+
+func (l lateness) WarnOfSplitLead() {
+	if l.Flushed != late.Never {
+		l.WarnOfSplit(late.SplitLead)
+	}
+}
 
 // millis rounds down.
 func millis(micros int64) int64 { return value.Floor(micros, value.Millisecond) / value.Millisecond }

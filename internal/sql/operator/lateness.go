@@ -17,6 +17,8 @@ type Lateness interface {
 	Splits(start int64) bool
 	WarnOfSplitWindow()
 	WarnOfSplitJoin()
+	WarnOfSplitOrder()
+	WarnOfSplitLead()
 	WarnOfSplitSession()
 	WarnOfClosedWindows()
 	Corrected()

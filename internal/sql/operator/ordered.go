@@ -58,6 +58,9 @@ func (s *Sorter) Apply(c *Context, _ int, changes []Change) (late []Change) {
 		case admits && s.passesAtOnce(c, at):
 			late = append(late, change)
 		case admits || !s.Clock.Late(c, s, at):
+			if !admits && c.lateness != nil && c.lateness.Splits(at+value.Millisecond) {
+				c.lateness.WarnOfSplitOrder()
+			}
 			s.Rows.Put(timeKey(at)+keyOf(change.Row, s.Partition)+string(sortKey(s.Then, change.Row))+timeKey(c.Next())+s.Spread.suffix(change.Row), change.Row)
 		}
 	}
@@ -190,6 +193,9 @@ type Lead Lag
 
 // Apply implements Operator.
 func (l *Lead) Apply(c *Context, _ int, changes []Change) (result []Change) {
+	if c.lateness != nil {
+		c.lateness.WarnOfSplitLead()
+	}
 	for _, change := range changes {
 		partition := keyOf(change.Row, l.Partition)
 		later := l.Value(change.Row) // also of the first rows, so that an error is that of its own row

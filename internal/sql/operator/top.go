@@ -160,7 +160,8 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 		return result
 	}
 	if len(rows) > 0 && t.Late.holds(c) {
-		value.Fail("the row is earlier than one with its key that the deduplication has passed on: drop it as a duplicate, or rebuild the query with a longer lag to count it instead")
+		value.Fail("the row is earlier than one with its key that the deduplication has passed on: drop it as a duplicate. " +
+			"To count it instead, rebuild the query without WATERMARK FOR, so that it updates, or with a longer lag and only runs with --catch-up")
 	}
 	isPostponed := t.postpones(c, partition, len(rows), func(i int) (value.Row, int64) {
 		_, row, _ := c.counted(rows[i])
