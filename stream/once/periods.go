@@ -11,6 +11,9 @@ import (
 // never is the time of the last pass of a key that has had none.
 const never = math.MinInt64
 
+// mostEarlier limits period.earlier, because a key is stored whole at each change.
+const mostEarlier = 256
+
 // periods decides which tuples pass. It is pure. Times are in milliseconds.
 //
 // Tuples are judged in the order of their watermarks, which is that of their source. Retries and parallel bolts change the order of arrival, so
@@ -32,6 +35,8 @@ type period struct {
 	last    int64  // event time of the last tuple that has passed
 	arrived int64  // what last would be if the held tuples were judged in the order of their arrival
 	held    []held // by due
+	// earlier has the times of other passes, in order, while windows would count their duplicates.
+	earlier []int64
 }
 
 // held is a tuple that waits for the watermark due.
@@ -46,6 +51,26 @@ func (p *periods) drops(last, at, watermark int64) bool {
 	return isValid && at < last+p.within && at > last-p.within
 }
 
+// repeatsEarlier reports whether a pass before a key's last one drops a tuple.
+func (p *periods) repeatsEarlier(k *period, at int64) bool {
+	i, _ := slices.BinarySearch(k.earlier, at-p.within+1)
+	return i < len(k.earlier) && k.earlier[i] < at+p.within
+}
+
+// pass records that a tuple has passed.
+func (p *periods) pass(k *period, at int64) {
+	if other := min(k.last, at); p.policy != nil && k.last != never {
+		i, _ := slices.BinarySearch(k.earlier, other)
+		k.earlier = slices.Insert(k.earlier, i, other)
+		expired, _ := slices.BinarySearch(k.earlier, p.policy.Settled()-p.memory())
+		k.earlier = slices.Delete(k.earlier, 0, max(expired, len(k.earlier)-mostEarlier))
+	}
+	k.last = max(k.last, at)
+}
+
+// memory returns for how long after a pass its duplicate would be counted. It needs a policy.
+func (p *periods) memory() int64 { return max(p.within, p.policy.Allowed.Milliseconds()) }
+
 // add takes a tuple, and reports whether it passes now. watermark is never if it has none. values is called if the tuple is needed. Without wait, no tuple is held.
 func (p *periods) add(key string, at, watermark int64, wait bool, values func() ([]any, error)) (passed []any, ok bool, err error) {
 	due := watermark
@@ -59,7 +84,7 @@ func (p *periods) add(key string, at, watermark int64, wait bool, values func() 
 		k = &i.Value
 	}
 	isLate := at < due // it passes with its own watermark, so that it is also late downstream
-	if isLate && p.drops(k.arrived, at, due) || !isLate && p.drops(k.last, at, due) {
+	if isLate && p.drops(k.arrived, at, due) || !isLate && p.drops(k.last, at, due) || p.repeatsEarlier(k, at) {
 		return nil, false, nil
 	}
 	if passed, err = values(); err != nil {
@@ -76,7 +101,7 @@ func (p *periods) add(key string, at, watermark int64, wait bool, values func() 
 	}
 	switch {
 	case !wait || due <= p.reached || isLate && len(k.held) == 0:
-		k.last = max(k.last, at)
+		p.pass(k, at)
 	case isLate:
 		k.hold(held{at, due, nil}, false)
 	default:
@@ -118,7 +143,7 @@ func (p *periods) advance(to int64, emit func(at int64, values []any)) (done boo
 			p.keys.Schedule(i, k.dueBefore(to+wait))
 			return
 		} else {
-			k.last = never
+			k.last, k.earlier = never, nil
 		}
 		if len(k.held) == 0 {
 			k.held, k.arrived = nil, k.last
@@ -133,8 +158,7 @@ func (p *periods) keptFor(k *period) int64 {
 	if p.policy == nil {
 		return 0
 	}
-	kept := max(p.within, p.policy.Allowed.Milliseconds())
-	return min(k.last+kept-p.policy.Settled(), kept)
+	return min(k.last+p.memory()-p.policy.Settled(), p.memory())
 }
 
 // dueBefore returns a time, or that of the first held tuple if that is earlier.
@@ -148,10 +172,10 @@ func (k *period) dueBefore(at int64) int64 {
 // release judges the first held tuple of a key, and skips the following ones that are due and dropped. So results keep their order across keys.
 func (p *periods) release(k *period, emit func(at int64, values []any)) {
 	if h := k.held[0]; h.values == nil {
-		k.last = max(k.last, h.at)
-	} else if !p.drops(k.last, h.at, h.due) {
+		p.pass(k, h.at)
+	} else if !p.drops(k.last, h.at, h.due) && !p.repeatsEarlier(k, h.at) {
 		emit(h.at, h.values)
-		k.last = max(k.last, h.at)
+		p.pass(k, h.at)
 	}
 	n := 1
 	for n < len(k.held) && k.held[n].due <= p.reached && p.drops(k.last, k.held[n].at, k.held[n].due) {

@@ -5,7 +5,9 @@ import (
 	"math"
 	"slices"
 	"testing"
+	"time"
 
+	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 )
 
@@ -65,5 +67,27 @@ func TestATupleDoesNotWaitForTheLag(t *testing.T) {
 	p.advance(700, func(at int64, values []any) { got = fmt.Sprint(at, values) })
 	if got != "1000 [v]" {
 		t.Errorf("%q has passed", got)
+	}
+}
+
+func TestALateDuplicateOfAnEarlierPassIsDropped(t *testing.T) {
+	b := newBolt(nil, 600)
+	b.SetLateness(&late.Policy{Floor: late.NewFloor(), Revises: true, Allowed: time.Hour})
+	p := &b.periods
+	var passed []int64
+	for _, at := range []int64{1000, 5000, 1000, 1599, 3000, 3000, 401, 400} {
+		if _, ok, _ := p.add("k", at, 5000, false, func() ([]any, error) { return nil, nil }); ok {
+			passed = append(passed, at)
+		}
+		text, _ := p.keys.Get("k").Value.encode()
+		k, err := decodePeriod(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.keys = keyed.NewObjects(periodCodec)
+		p.restore("k", k)
+	}
+	if !slices.Equal(passed, []int64{1000, 5000, 3000, 400}) {
+		t.Errorf("%v pass", passed)
 	}
 }

@@ -78,6 +78,9 @@ type part struct {
 	Timers     bool            `json:"timers,omitempty"`
 	Sources    []string        `json:"sources,omitempty"` // the ids of the spouts upstream
 
+	// Filters is the number of filters among its fused steps; nil: it has no such steps, or was described without that number.
+	Filters *int `json:"filters,omitempty"`
+
 	// What tells it from components with the same meaning; see place.go.
 	Label      string   `json:"label,omitempty"`
 	Upstream   string   `json:"upstream,omitempty"`
@@ -133,8 +136,15 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 		}
 		d.Label = cmp.Or(strings.Join(names, ", "), stepOf(d))
 	}
-	d.KeyTypes = keyTypes(c, d.Key)
+	d.KeyTypes, d.Filters = keyTypes(c, d.Key), countFilters(c.Fused)
 	return d
+}
+
+func countFilters(steps []gstorm.Step) *int {
+	if len(steps) == 0 {
+		return nil
+	}
+	return new(len(slices.DeleteFunc(slices.Clone(steps), func(s gstorm.Step) bool { return s.Op != "filter" })))
 }
 
 func declaredStates(c *plan.Component) []string {

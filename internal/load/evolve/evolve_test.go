@@ -175,6 +175,7 @@ func TestPlans(t *testing.T) {
 	}{
 		{
 			name: "a count above another one", before: counter("pay", "in"), stored: []string{`pay.count_n||[1]|2`}, want: []string{`pay.count_n_2||[1]|2`},
+			says: "pay.count_n is new and has not seen the rows of earlier runs",
 			after: func(b *gstorm.Builder) {
 				pay := source(b, "pay", "in").Flow()
 				pay.GroupBy("shop").Count("n").To(file(b, "shops"))
@@ -245,7 +246,7 @@ func TestPlans(t *testing.T) {
 		},
 		{
 			name: "while none is open", before: sums("count(*) AS n"), after: query("SELECT count(*) AS n FROM pay GROUP BY user WINDOW 2m"),
-			stored: []string{`totals||[]|{"time":5,"layout":"x"}`},
+			stored: []string{`totals||[]|{"time":5,"layout":"x"}`}, says: "totals.window is new",
 		},
 		{name: "another key", before: carts("cart", "user", "items"), after: carts("cart", "shop", "items"), stored: []string{`cart|items|[1]|2`}, refused: "cart has changed its key"},
 		{name: "a renamed bolt", before: carts("cart", "user", "items"), after: carts("basket", "user", "items"), stored: []string{`cart|items|[1]|2`}, refused: "--rename-state cart=basket"},

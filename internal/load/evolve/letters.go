@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -113,15 +114,37 @@ func (d *deciding) warnOfSkippedSteps(o *part) {
 	if n == nil || o.assumed || d.inv.letters[o.ID] == 0 && !hasCarried {
 		return
 	}
+	if hasCarried {
+		d.warnOfSkippedCondition(o, n)
+	}
 	for d.newStepBefore(n) != nil {
 		n = d.newStepBefore(n)
 	}
 	for _, step := range d.fresh {
-		isNew := d.former[step] == nil || d.former[step].ID != step.ID
+		isNew := d.former[step] == nil || d.former[step].ID != step.ID || hasMoreFilters(d.former[step], step)
 		mayFilter := step != n && !step.stateful() && (step.Kind == codeKind || step.Class == "filter")
 		if isNew && mayFilter && d.version.LeadsTo(step.ID, func(c *plan.Component) bool { return c.ID == n.ID }) {
-			d.Warnings = append(d.Warnings, fmt.Sprintf("the dead letters or unfinished tuples of %s are past the new step %s, so it does not apply to them: "+
+			d.Warnings = append(d.Warnings, fmt.Sprintf("the dead letters or unfinished tuples of %s are past the new step in %s, so it does not apply to them: "+
 				"give up and drop those that it should remove, or put it directly before their step, after a shuffle or a second group_by", d.next[o].ID, step.ID))
+			return
+		}
+	}
+}
+
+func hasMoreFilters(o, n *part) bool {
+	return o.Filters != nil && n.Filters != nil && *n.Filters > *o.Filters
+}
+
+// warnOfSkippedCondition names a new condition before a function of SQL, whose unfinished calls have not passed it.
+func (d *deciding) warnOfSkippedCondition(o, n *part) {
+	before, now := stageBefore(d.stored, o), stageBefore(d.fresh, n)
+	if before == nil || now == nil {
+		return
+	}
+	for _, filter := range now.Query.Plan.All(logical.Filter) {
+		if !slices.ContainsFunc(before.Query.Plan.All(logical.Filter), func(was *logical.Node) bool { return was.About == filter.About }) {
+			d.Warnings = append(d.Warnings, fmt.Sprintf("the unfinished calls of %s are past the new step %q, so it does not apply to them: "+
+				"in a run of the former version, give up those that it should remove by gstorm failed, and drop them", n.ID, filter.About))
 			return
 		}
 	}

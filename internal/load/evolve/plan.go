@@ -174,6 +174,9 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored[len(stored)-1].Was = ""
 			stored[len(stored)-1].Expired = false
 			stored[len(stored)-1].Earlier = ""
+			if n := find(fresh, o.ID); n != nil {
+				stored[len(stored)-1].Filters = n.Filters
+			}
 		}
 	}
 	return bytes.Equal(encode(stored), encode(fresh))
