@@ -2,8 +2,10 @@ package native
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"strconv"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/redelivery"
@@ -21,6 +23,7 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 	var unwritten []sink.Unwritten
 	var letters []*deadletters.Letter
 	var places, indexes []int // of their tuples in unwritten, and in the group
+	isNamed := false
 	// Checkpoints do not store the failures, so a job that runs in short parts would never reach the limit.
 	isLastChance := b.Letters.Max > 0 && b.Env.Checkpoints.IsEnding() && (b.Env.CatchUp || b.Env.Drain.State().AtEndOfInput())
 	for i, t := range g.Tuples() {
@@ -39,6 +42,9 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 				return invalid
 			}
 			letters, places, indexes = append(letters, letter), append(places, len(unwritten)), append(indexes, i)
+		case u.Failures == 1 && !isNamed:
+			isNamed = true
+			b.nameRefused(t, refused[i])
 		}
 		unwritten = append(unwritten, u)
 	}
@@ -52,6 +58,13 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 	}
 	b.outdateLetters(g, refused, dead)
 	return b.outbox.Retry(unwritten)
+}
+
+// nameRefused logs the values of the first tuple that the target refuses. It has no dead letter yet, and a stored tuple has no position.
+func (b *writerBolt) nameRefused(t *gstorm.Tuple, why error) {
+	values, _ := t.Decode() // a damaged tuple has none
+	reason := report.SummaryLine(strings.Join(strings.Fields(why.Error()), " "))
+	b.WarnOnce("refused row "+b.Component.ID, 0, fmt.Sprintf("the target has refused the row (%s) = %.200q, which the sink retries: %s", t.Source.Fields, fmt.Sprint(values), reason))
 }
 
 // letter returns the dead letter of a tuple. Its stream is named with the component that has emitted the tuple.

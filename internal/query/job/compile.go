@@ -232,6 +232,9 @@ func (c *compiler) statement(s *syntax.Statement) {
 	for _, at := range slices.Compact(p.LostOrders) {
 		c.warn(at, "this ORDER BY chooses the rows of a subquery, and the outer query gets them in any order", "repeat it in the outer query, its aggregate or its OVER")
 	}
+	if p.RepeatsLocalHour {
+		c.warn(s.At, "the PRIMARY KEY is a local time, so when the clocks go back, one hour's windows overwrite those of the hour before", "make window_start itself the key, and keep the local time in another column")
+	}
 	c.warnOfStamps(s, p)
 	result := Result{Plan: p, Analyzed: s.Analyze, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: hasBoundedInput(p)}
 	switch {

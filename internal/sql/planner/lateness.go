@@ -338,22 +338,49 @@ func identifiesWindow(t *term, bounds []*column, step int64) bool {
 
 // keepsWindowsApart is identifiesWindow for any function of a bound, such as to_char. It tries neighbouring windows, and those that
 // a format without some part of the time would confuse.
-func keepsWindowsApart(t *term, bounds []*column, step int64) (apart bool) {
-	const hour = value.Day / 24
+func keepsWindowsApart(t *term, bounds []*column, step int64) bool {
 	distances := []int64{0, step, 2 * step, 3 * step}
 	for _, d := range []int64{hour / 60, hour, 12 * hour, value.Day, 7 * value.Day, 31 * value.Day, 365 * value.Day} {
 		if d > 3*step {
 			distances = append(distances, d)
 		}
 	}
+	return differsAt(t, bounds, distances)
+}
+
+const hour = value.Day / 24
+
+// differsAt reports whether a function of a bound has another value at each of some distances from a fixed time.
+func differsAt(t *term, bounds []*column, distances []int64) (differs bool) {
 	_ = value.Catch(func() { // it identifies nothing then
 		f, first, keys := ofBound(t, bounds), value.ToTimestamp("2026-01-05"), map[string]bool{}
 		for _, d := range distances {
 			keys[string(value.AppendKey(nil, f.Eval(value.Row{first + value.Timestamp(d)})))] = true
 		}
-		apart = len(keys) == len(distances)
+		differs = len(keys) == len(distances)
 	})
-	return apart
+	return differs
+}
+
+// repeatsLocalHour reports whether a key tells the windows from n down apart, except when the clocks go back.
+func repeatsLocalHour(key []*column, n *operator.Node) (repeats bool) {
+	walk(n, 0, func(n *operator.Node, _ int) {
+		windows := operator.WindowsBefore(n)
+		if windows == nil || windows.Step > hour || operator.BeforeSteps(n) != n {
+			return
+		}
+		var year []int64
+		for d := int64(0); d < 365*value.Day; d += hour {
+			year = append(year, d)
+		}
+		bounds := windowColumns(n)
+		mostly := func(c *column) bool { return keepsWindowsApart(&term{column: c}, bounds, windows.Step) }
+		always := func(c *column) bool {
+			return slices.Contains(bounds, c) || mostly(c) && differsAt(&term{column: c}, bounds, year)
+		}
+		repeats = repeats || slices.ContainsFunc(key, mostly) && !slices.ContainsFunc(key, always)
+	})
+	return repeats
 }
 
 // ofBound compiles a term for a row that has only a bound. It fails if the term reads anything else.

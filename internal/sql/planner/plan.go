@@ -101,6 +101,8 @@ type Plan struct {
 	ZeroSubscripts []int
 	// LostOrders has the offset of each ORDER BY of a subquery that only chooses rows, where their order shows in the result.
 	LostOrders []int
+	// RepeatsLocalHour is set if two windows get the same primary key when the clocks go back.
+	RepeatsLocalHour bool
 
 	overwrites bool // different rows of the result can replace each other in the sink
 	result     []*column
@@ -335,6 +337,7 @@ func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
 	for _, name := range names {
 		key = append(key, p.resolve(&scope{bindings: r.scope}, []syntax.Name{name}).column)
 	}
+	p.RepeatsLocalHour = repeatsLocalHour(key, r.input())
 	p.overwrites = r.key == nil || !containsAll(key, r.key)
 	if p.Lateness > 0 && tree.Identifies(withRevisedWindows(key, r.node), r.node) { // one bound identifies a window; other plans stay as they were stored
 		p.overwrites = false
