@@ -24,6 +24,7 @@ def plain(value):
 
 database = duckdb.connect(config={"threads": 1, "autoinstall_known_extensions": False})
 database.execute("SET integer_division = true")
+database.execute("SET enable_progress_bar = false")  # a slow query would print it among the answers
 for line in sys.stdin:
     try:
         for statement in json.loads(line):
