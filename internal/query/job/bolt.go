@@ -56,7 +56,7 @@ func Definitions() []catalog.Definition {
 		Options: []catalog.Option{
 			{Name: "sql", Type: catalog.Texts, Required: true, Doc: "the declarations of the tables and views, then the query"},
 			{Name: retypedOption, Type: catalog.Texts, Doc: "the statements of `sql` with other types for the columns of undeclared files, or with reordered joins. They are run instead, unless there is state of those in `sql`"},
-			{Name: ViewsOption, Type: catalog.Texts, Doc: "the views that it reads from [other bolts](spec/sql.md#shared-views), each as the ids of its columns, a space and its name"},
+			{Name: ViewsOption, Type: catalog.Texts, Doc: "the views that it reads from other bolts, each as the ids of its columns, a space and its name"},
 			{Name: plan.InlineInputsOption, Type: catalog.Texts, Doc: "with `views`: the component and the stream of each input that it has if it computes these views itself"},
 			{Name: CheckedOption, Type: catalog.Texts, Doc: "columns whose types it checks even if it does not read them, each after the name of its table"},
 			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
