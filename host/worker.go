@@ -122,13 +122,18 @@ func New(o Options) (*Worker, error) {
 	return w, nil
 }
 
+// needsRedelivery reports whether a component needs failed tuples to be given to their bolt again, in place of a replay from the spout.
+func needsRedelivery(c plan.Component) bool {
+	hasState := c.Config[gstorm.States] != nil || c.Revision() == rowkind.Always || c.IsSharedView()
+	keepsCallsInOrder := c.OrdersCalls() && c.IsSQLFunction()
+	return hasState || keepsCallsInOrder || c.HasErrorRules()
+}
+
 // chooseMode decides whether the run is plain, stateful or checkpointed.
 func (w *Worker) chooseMode(self transfer.Peer) error {
 	w.env.Sinks = sink.NewSet(w.env.Drain)
 	if w.options.Commits == nil {
-		w.env.Atomic = slices.ContainsFunc(w.env.Plan.Components, func(c plan.Component) bool {
-			return c.Config[gstorm.States] != nil || c.HasErrorRules() || c.OrdersCalls() && c.IsSQLFunction() || c.Revision() == rowkind.Always || c.IsSharedView()
-		})
+		w.env.Atomic = slices.ContainsFunc(w.env.Plan.Components, needsRedelivery)
 		return nil
 	}
 	every, _, err := w.env.Plan.Config.WithDefaults().Seconds(gstorm.CommitEvery)

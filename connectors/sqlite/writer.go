@@ -320,7 +320,9 @@ func (w *writer) Close() error {
 // createEmptyTable creates a table with a key that has got no row, so that its readers find an empty result.
 func (w *writer) createEmptyTable() {
 	key, columns := w.values.Texts("upsert"), w.values.Texts("fields")
-	if len(w.ready) > 0 || len(w.sources) != 1 || len(key) == 0 || sinkcore.SeveralTables(w.values) {
+	hasWritten := len(w.ready) > 0
+	knowsOneKeyedTable := len(w.sources) == 1 && len(key) > 0 && !sinkcore.SeveralTables(w.values)
+	if hasWritten || !knowsOneKeyedTable {
 		return
 	}
 	if len(columns) == 0 {
@@ -328,8 +330,9 @@ func (w *writer) createEmptyTable() {
 			return w.values.Bool("changes") && slices.Contains(broker.ChangeFields, name)
 		})
 	}
-	if !slices.ContainsFunc(key, func(name string) bool { return !slices.Contains(columns, name) }) {
-		// After an error the first row creates it.
+	lacksKeyColumn := slices.ContainsFunc(key, func(name string) bool { return !slices.Contains(columns, name) })
+	if !lacksKeyColumn {
+		// An error loses nothing: the first row of a later run creates the table.
 		_, _ = w.db.ExecContext(context.Background(), createTable(w.values.Text("table"), columns, key))
 	}
 }

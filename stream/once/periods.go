@@ -84,7 +84,8 @@ func (p *periods) add(key string, at, watermark int64, wait bool, values func() 
 		k = &i.Value
 	}
 	isLate := at < due // it passes with its own watermark, so that it is also late downstream
-	if isLate && p.drops(k.arrived, at, due) || !isLate && p.drops(k.last, at, due) || p.repeatsEarlier(k, at) {
+	repeatsLast := isLate && p.drops(k.arrived, at, due) || !isLate && p.drops(k.last, at, due)
+	if repeatsLast || p.repeatsEarlier(k, at) {
 		return nil, false, nil
 	}
 	if passed, err = values(); err != nil {

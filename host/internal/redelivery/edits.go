@@ -76,7 +76,7 @@ func fit(p *plan.Plan, l *deadletters.Letter) (doubt string, err error) {
 	}
 	if len(signature) > 0 && len(l.Signature) > 0 {
 		if callrow.SkipsCondition(l.Signature, signature) {
-			doubt = "the query has another WHERE, which this call is past: replay it once more if the row should count, or else drop it"
+			doubt = "the query has another WHERE, which a replay would bypass: replay it once more if the row should count, or else drop it"
 		}
 		err = fitCall(l, signature)
 	} else {

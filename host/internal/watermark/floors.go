@@ -47,11 +47,12 @@ func (k *Keeper) AddPolicy(t *report.Reporter, checkpoints bool) *late.Policy {
 		p.Moves = func(at int64) bool { return progress.Moves(time.Now().UnixMilli(), at) }
 	}
 	p.Limit, _, _ = config.Int(gstorm.TimeLatenessWindows) // Validate has checked both
-	spouts := k.plan.SpoutsBefore(t.Component.Visible().ID)
-	p.IsBatch = k.catchesUp || !slices.ContainsFunc(spouts, func(task int) bool { return !k.plan.Component(k.plan.Tasks[task-1].Component).EndsWithFiles() })
+	mayNotEnd := func(task int) bool { return !k.plan.Component(k.plan.Tasks[task-1].Component).EndsWithFiles() }
+	p.IsBatch = k.catchesUp || !slices.ContainsFunc(k.plan.SpoutsBefore(t.Component.Visible().ID), mayNotEnd)
 	p.Guards = checkpoints && t.Component.IsGuarded()
 	p.Declared, p.Filtered = revision == rowkind.Always, revision == rowkind.Filtered
-	if p.Revises && (p.Declared || revision == rowkind.WhenLate || t.Component.PrecedesRevisions()) {
+	takesLateRows := p.Declared || revision == rowkind.WhenLate || t.Component.PrecedesRevisions()
+	if p.Revises && takesLateRows {
 		p.Allowed, _, _ = config.Seconds(gstorm.TimeLateness)
 	}
 	k.bolts[len(k.bolts)-1].floor = &taskFloor{Policy: p, watermark: late.Never, latestRow: late.Never}

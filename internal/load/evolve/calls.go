@@ -15,8 +15,11 @@ func (m *matching) pairCalls() {
 		before, now := stageBefore(m.stored, o), stageBefore(m.fresh, n)
 		_, called := splitCall(o.ID)
 		_, calls := splitCall(n.ID)
-		return now != nil && called == calls && before.Query.Plan.Explain(false) == now.Query.Plan.Explain(false) &&
-			slices.EqualFunc(before.Query.Tables, now.Query.Tables, m.sameTable)
+		if now == nil || called != calls {
+			return false
+		}
+		samePlan := before.Query.Plan.Explain(false) == now.Query.Plan.Explain(false)
+		return samePlan && slices.EqualFunc(before.Query.Tables, now.Query.Tables, m.sameTable)
 	}
 	sameText := func(o, n *part) bool {
 		return lastStatement(stageBefore(m.stored, o)) == lastStatement(stageBefore(m.fresh, n))
@@ -55,7 +58,11 @@ func lastStatement(stage *part) string {
 
 // pairStateless pairs two parts, which may be nil, unless one has state or a pair.
 func (m *matching) pairStateless(o, n *part) {
-	if o != nil && n != nil && m.next[o] == nil && m.former[n] == nil && !o.keeps() && !n.keeps() {
+	if o == nil || n == nil {
+		return
+	}
+	isPaired, hasState := m.next[o] != nil || m.former[n] != nil, o.keeps() || n.keeps()
+	if !isPaired && !hasState {
 		m.pair(o, n)
 	}
 }

@@ -38,6 +38,12 @@ type description struct {
 	Shared *sharing.Layout `json:"shared,omitempty"`
 }
 
+// valid reports whether a decoded description has the structure that this package relies on.
+func (d *description) valid() bool {
+	hasValidViews := d.Shared == nil || d.Shared.Valid()
+	return d.Format >= 1 && hasValidViews && !slices.ContainsFunc(d.Parts, damaged)
+}
+
 // The kinds of parts, other than the names of built-in bolts.
 const (
 	spoutKind = "spout"

@@ -148,7 +148,7 @@ func (inv *Inventory) readDescription(value []byte) error {
 	if err == nil && head.Format > sharedFormat {
 		return fmt.Errorf("the description of the stored state has format %d, but this gstorm reads format %d: a newer gstorm is needed", head.Format, sharedFormat)
 	}
-	if err = json.Unmarshal(value, d); err != nil || d.Format < 1 || slices.ContainsFunc(d.Parts, damaged) || d.Shared != nil && !d.Shared.Valid() {
+	if err = json.Unmarshal(value, d); err != nil || !d.valid() {
 		return fmt.Errorf("the description of the stored state is damaged: to match the state by id, export it with gstorm state, and import it without the line of %s", state.Description)
 	}
 	inv.description = d

@@ -162,7 +162,10 @@ func (inv *Inventory) Unchanged(p *plan.Plan) bool {
 		return false
 	}
 	whole, err := sharing.Whole(p)
-	return err == nil && inv.hasViews(p) && inv.describes(describe(whole)) && !slices.ContainsFunc(p.Components, func(c plan.Component) bool { return inv.needsMigration(&c) })
+	if err != nil || !inv.hasViews(p) || !inv.describes(describe(whole)) {
+		return false
+	}
+	return !slices.ContainsFunc(p.Components, func(c plan.Component) bool { return inv.needsMigration(&c) })
 }
 
 // describes reports whether the stored description has exactly these parts in use.

@@ -85,10 +85,10 @@ func (r *rebuilding) keepsFlushedWindows(id string) bool {
 // and those that have stopped revising them.
 func (r *rebuilding) warnOfFlushedWindows() {
 	for _, c := range r.version.Components {
-		isInnerJoin := c.Revision() == rowkind.Always && c.Config[gstorm.StreamKind] == nil
 		if c.Implementation.Name == "once" { // its floor only has the time that most rows have reached
 			continue
 		}
+		isInnerJoin := c.Revision() == rowkind.Always && c.Config[gstorm.StreamKind] == nil
 		revises := c.Revision() != rowkind.Never && !isInnerJoin
 		mayOverwrite := c.Revision() == rowkind.Never && !c.IsGuarded()
 		if h := r.stored(c.ID); h.ended && !h.hasFloor && revises && !r.branch[c.ID] && !r.startsEmpty(c.ID) {

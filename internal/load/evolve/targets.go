@@ -69,7 +69,10 @@ func (d *deciding) warnOfRenamedColumns(o, n *part) {
 // warnOfFormerRows names an edited query that writes rows by their key, and can't correct those that it has written, because its result only appends.
 func (d *deciding) warnOfFormerRows(o *part) {
 	n := d.next[o]
-	if n == nil || o.Query == nil || n.Query == nil || n.Query.Target == "" || n.Query.Target != o.Query.Target || d.rebuilds(o) {
+	if n == nil || o.Query == nil || n.Query == nil {
+		return
+	}
+	if hasSameSink := n.Query.Target != "" && n.Query.Target == o.Query.Target; !hasSameSink || d.rebuilds(o) {
 		return
 	}
 	sink := d.version.Component(resultName(n.ID) + ".sink")

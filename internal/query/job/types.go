@@ -9,7 +9,6 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/sql/planner"
-	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
@@ -82,17 +81,13 @@ func (c *compiler) noteReads(bolt string, stage *planner.Stage, p *planner.Plan)
 			continue
 		}
 		read := tableRead{bolt: bolt}
-		for i, column := range storedColumns(in.Table) {
+		for i, column := range in.Table.StoredColumns() {
 			if takesAnything := column.Type.Kind == value.Text || column.Type.Kind == value.Any; !takesAnything && p.Reads(in.Table, i) {
 				read.columns = append(read.columns, column.Name.Text)
 			}
 		}
 		c.reads[in.Table] = append(c.reads[in.Table], read)
 	}
-}
-
-func storedColumns(t *planner.Table) []syntax.Column {
-	return slices.DeleteFunc(slices.Clone(t.Columns), func(c syntax.Column) bool { return c.Computed != nil })
 }
 
 // checkCommonColumns sets CheckedOption for the tables whose queries differ in the columns that they read.

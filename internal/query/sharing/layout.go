@@ -133,7 +133,7 @@ func (q *Query) hasDeclarations(statements []string) bool {
 	return len(q.Statements) > 0 && len(statements) > 0 && slices.Equal(q.Statements[1:], statements[1:])
 }
 
-// idle makes a bolt without input and state of a view's.
+// idle turns the bolt of a view that no query reads into one without input and state, so that the tasks keep their ids.
 func idle(c *plan.Component) {
 	c.Inputs = nil
 	c.Implementation = gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: "log"}

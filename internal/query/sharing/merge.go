@@ -12,8 +12,8 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/physical"
 )
 
-// Merger makes the state of whole queries of those of some readers and their views. It keeps all values in memory. No tuple may be in flight to
-// any of them.
+// Merger combines the state of a reader with that of its views, which gives the state of a whole query. It keeps all values in memory. No tuple
+// may be in flight to the reader or the views.
 type Merger struct {
 	layout Layout
 	values map[string]map[string]json.RawMessage // by component and key

@@ -54,7 +54,7 @@ func (p *planner) call(r *relation, t *term) *relation {
 	answers := &operator.Map{Width: passed.width + 1 + passed.more, Fill: passed.decode}
 	next.node = &operator.Node{Operator: answers, Source: len(p.inputs), About: "Call " + t.text}
 	next.layout = append(next.layout, p.columnOf(t))
-	passWindows(r, answers, next.node)
+	inheritWindows(r, answers, next.node)
 	p.inputs = append(p.inputs, Input{Stage: len(p.Stages) - 1, passed: slices.Clone(r.layout)})
 	if results == nil {
 		return next

@@ -26,8 +26,8 @@ func (p *planner) revise(step *operator.Group, r, next *relation) {
 	}
 }
 
-// passWindows tells the stage that gets the answers of a call, at some node, of the windows of the rows r before the call.
-func passWindows(r *relation, answers *operator.Map, n *operator.Node) {
+// inheritWindows gives the stage after a call the windows that the rows r had before the call. answers is the operator of its leaf n.
+func inheritWindows(r *relation, answers *operator.Map, n *operator.Node) {
 	windows := operator.WindowsBefore(r.node)
 	if windows == nil || !windows.Timed || r.updating {
 		return
@@ -196,21 +196,21 @@ func replacesWindows(n *operator.Node) bool {
 		if !o.Windowed {
 			return false
 		}
-		return passesWindows(n.Inputs[0]) || replacesWindows(n.Inputs[0])
+		return isInWindows(n.Inputs[0]) || replacesWindows(n.Inputs[0])
 	case *operator.Top:
-		if o.Windowed && passesWindows(n.Inputs[0]) {
+		if o.Windowed && isInWindows(n.Inputs[0]) {
 			return true
 		}
 	}
 	return slices.ContainsFunc(n.Inputs, replacesWindows)
 }
 
-// passesWindows reports whether the rows of a node are in windows other than sessions, also through joins and unions.
-func passesWindows(n *operator.Node) bool {
+// isInWindows reports whether the rows of a node are in windows other than sessions, also through joins and unions.
+func isInWindows(n *operator.Node) bool {
 	n = operator.BeforeSteps(n)
 	switch n.Operator.(type) {
 	case *operator.Join, operator.Pass:
-		return slices.ContainsFunc(n.Inputs, passesWindows)
+		return slices.ContainsFunc(n.Inputs, isInWindows)
 	}
 	return operator.WindowsBefore(n) != nil
 }
@@ -366,21 +366,26 @@ func differsAt(t *term, bounds []*column, distances []int64) (differs bool) {
 func repeatsLocalHour(key []*column, n *operator.Node) (repeats bool) {
 	walk(n, 0, func(n *operator.Node, _ int) {
 		windows := operator.WindowsBefore(n)
-		if windows == nil || windows.Step > hour || operator.BeforeSteps(n) != n {
+		makesWindows := windows != nil && operator.BeforeSteps(n) == n
+		if !makesWindows || windows.Step > hour {
 			return
 		}
-		var year []int64
-		for d := int64(0); d < 365*value.Day; d += hour {
-			year = append(year, d)
-		}
 		bounds := windowColumns(n)
-		mostly := func(c *column) bool { return keepsWindowsApart(&term{column: c}, bounds, windows.Step) }
-		always := func(c *column) bool {
-			return slices.Contains(bounds, c) || mostly(c) && differsAt(&term{column: c}, bounds, year)
+		if slices.ContainsFunc(key, func(c *column) bool { return slices.Contains(bounds, c) }) {
+			return
 		}
+		mostly := func(c *column) bool { return keepsWindowsApart(&term{column: c}, bounds, windows.Step) }
+		always := func(c *column) bool { return mostly(c) && differsAt(&term{column: c}, bounds, hoursOfAYear()) }
 		repeats = repeats || slices.ContainsFunc(key, mostly) && !slices.ContainsFunc(key, always)
 	})
 	return repeats
+}
+
+func hoursOfAYear() (distances []int64) {
+	for d := int64(0); d < 365*value.Day; d += hour {
+		distances = append(distances, d)
+	}
+	return distances
 }
 
 // ofBound compiles a term for a row that has only a bound. It fails if the term reads anything else.

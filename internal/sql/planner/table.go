@@ -224,7 +224,7 @@ func (p *Plan) Check(table, column string) {
 				return
 			}
 			t := s.Inputs[n.Source].Table
-			stored := slices.DeleteFunc(slices.Clone(t.Columns), func(c syntax.Column) bool { return c.Computed != nil })
+			stored := t.StoredColumns()
 			i := slices.IndexFunc(stored, func(c syntax.Column) bool { return c.Name.Text == column })
 			if isChecked[n.Source] = true; t.Name.Text != table || i < 0 || p.Reads(t, i) {
 				return
@@ -236,6 +236,11 @@ func (p *Plan) Check(table, column string) {
 			}
 		})
 	}
+}
+
+// StoredColumns returns the columns that are not computed, which are those of the table's Input.
+func (t *Table) StoredColumns() []syntax.Column {
+	return slices.DeleteFunc(slices.Clone(t.Columns), func(c syntax.Column) bool { return c.Computed != nil })
 }
 
 // HasEventTime reports whether the table has a watermark for its source to keep. One for a column such as CURRENT_TIMESTAMP is
