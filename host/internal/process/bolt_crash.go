@@ -74,7 +74,9 @@ func (s *boltSession) awaitsSuspect() bool {
 	case handled <= i.last:
 		s.probe()
 		return true
-	case idle <= i.last && !i.keeps && !i.probes && s.InFlight.Has([]uint64{i.last}):
+	case i.probes:
+		s.noteProbe()
+	case idle <= i.last && !i.keeps && s.InFlight.Has([]uint64{i.last}):
 		if i.keeps = time.Since(i.lastAt) >= asyncPatience; !i.keeps {
 			s.probe() // the process may become idle
 			return true
@@ -123,6 +125,15 @@ func (s *boltSession) ticksAroundRetry() bool {
 func (s *boltSession) noteFail(id uint64) {
 	hasReturned := id < s.kept.returned || s.bolt.acks.late
 	if habits := s.Habits(); hasReturned && habits.StormAPI && !habits.Batching {
+		s.FailsBatches.Store(true)
+	}
+}
+
+// noteProbe is called when the handlers have returned around the retry that isolateRetries has isolated. A bolt that keeps this tuple until
+// a tick collects batches. noteFail misses that if the tick of the first failure came before any heartbeat.
+func (s *boltSession) noteProbe() {
+	isHandedOver := s.isolation.left == 0
+	if isHandedOver && s.Settings.Tick > 0 && (s.InFlight.Has([]uint64{s.isolation.last}) || s.Keeps.Load()) {
 		s.FailsBatches.Store(true)
 	}
 }
