@@ -51,6 +51,7 @@ func (t *Topology) SettleBuiltins(builtins Builtins) Problems {
 		s.problems = append(s.problems, t.inferFields(&t.Components[i], s.byID)...)
 	}
 	t.settleTables()
+	t.settleDeletes()
 	t.settleReaders()
 	t.settleGates()
 	return s.problems
@@ -80,6 +81,7 @@ func (s *settling) settle(c *Component) {
 	if !builtIn || c.lacksOptions() {
 		return
 	}
+	s.t.declareFieldsByTypes(c, s.builtins)
 	outline, err := s.builtins(c.Kind, &c.Implementation, inputFields(s.byID, c))
 	if err != nil {
 		s.problems = append(s.problems, builtinProblems(c, err)...)
@@ -318,6 +320,33 @@ func (t *Topology) settleTables() {
 			c.Config = Config{TimeStatic: true}.Merge(c.Config)
 		}
 	}
+}
+
+// settleDeletes gives a built-in join the option changes, with those of its tables whose rows are changes of a database.
+func (t *Topology) settleDeletes() {
+	for i := range t.Components {
+		c := &t.Components[i]
+		var sides []any
+		for side, in := range c.Inputs {
+			if c.isTable(side) && t.hasChanges(in.From, map[string]bool{}) {
+				sides = append(sides, namesIn(c.Implementation.Options["sides"])[side])
+			}
+		}
+		if sides != nil {
+			c.Implementation.Options = merged(map[string]any{"changes": sides}, c.Implementation.Options)
+		}
+	}
+}
+
+// hasChanges reports whether the field operation of a component comes from change capture.
+func (t *Topology) hasChanges(id string, seen map[string]bool) bool {
+	c := t.Component(id)
+	if c == nil || seen[id] || !c.Outputs[DefaultStream].Fields.Contains(rowkind.Operation) {
+		return false
+	}
+	seen[id] = true
+	captures := c.has(trait.Captures) || c.Implementation.Options["envelope"] != nil
+	return captures || slices.ContainsFunc(c.Inputs, func(in Input) bool { return t.hasChanges(in.From, seen) })
 }
 
 // lookupTable warns of a file without event times that is the table of a join, but that settleTables can't make static.

@@ -155,6 +155,8 @@ const (
 	// Windows says which tuples a bolt gets together: it has the options of the built-in bolt window, such as {"length": 60}. The
 	// bolt then gets a tuple for each window, with the fields window_start, window_end and tuples.
 	Windows = "gstorm.window"
+	// CallSteps says which steps of a flow a function of SQL runs. It is a JSON text, which spec/flows.md describes. gstorm sets it.
+	CallSteps = "gstorm.call.steps"
 	// ToldTime says that a bolt in Go implements TimeBolt. The built-in windows set it.
 	ToldTime = "gstorm.time.told"
 	// Lookups says how the built-in bolt sql uses each of its inputs: as a stream, or as a table of lookups. The bolt sets it.

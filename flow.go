@@ -2,7 +2,9 @@ package gstorm
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"sync"
@@ -290,16 +292,16 @@ func unzip(pairs []string) (names Fields, values []any) {
 	return names, values
 }
 
-// Count counts the tuples of each window and group. Without a window, it emits each new count of a group.
+// Count counts the tuples of each window and group. Without a window, it emits each new count of a group; that of a table is a table.
 func (f *Flow) Count(name string) *Flow { return f.then(Step{Op: "count", Fields: Fields{name}}) }
 
-// Sum adds up the values of a field in each window and group. name is that of the sum.
+// Sum adds up the values of a field in each window and group. name is that of the sum. Without a window, the result is a table.
 func (f *Flow) Sum(field, name string) *Flow {
 	return f.then(Step{Op: "sum", Fields: Fields{name}, Options: map[string]any{"field": field}})
 }
 
 // Aggregate aggregates each window and group with the aggregates of the built-in bolt window. They follow their names:
-// Aggregate("ms", "mean(ms)", "urls", "top(url, 3)").
+// Aggregate("ms", "mean(ms)", "urls", "top(url, 3)"). Without a window, they are those of SQL, and the result is a table.
 func (f *Flow) Aggregate(namesAndAggregates ...string) *Flow {
 	if len(namesAndAggregates)%2 != 0 {
 		f.builder.mistake(caller(2), "Aggregate takes pairs: a name, and its aggregate")
@@ -328,7 +330,7 @@ func (f *Flow) AggregateFunc(call func(w *WindowTuples) (Values, error), fields 
 }
 
 // Top makes a tuple of each window, whose field top has the n tuples with the largest values of a field, as lists. Behind an aggregate, these
-// are the groups of the same window.
+// are the groups of the same window. Without a window, the result is a table of these rows of each group, with the field rank.
 func (f *Flow) Top(n int, field string) *Flow {
 	return f.then(Step{Op: "top", Fields: Fields{field}, Options: map[string]any{"n": n}})
 }
@@ -376,11 +378,18 @@ type Joining struct {
 	Left   bool          // tuples without a partner come too
 	// Lateness is for how long a late tuple still finds its partners; only with Within.
 	Lateness time.Duration
+	// Right has the names that the other flow has for the fields of On; nil: the same.
+	Right []string
+	// Outer says that rows of both sides come without a partner too; not with Within or Table.
+	Outer bool
 }
 
-// Join joins the tuples with those of another flow.
+// Join joins the tuples with those of another flow. Without Within and Table, the result is a table that follows the changes of both sides.
 func (f *Flow) Join(other *Flow, how Joining) *Flow {
-	options := map[string]any{"table": how.Table, "left": how.Left}
+	options := map[string]any{"table": how.Table, "left": how.Left, "outer": how.Outer}
+	if how.Right != nil {
+		options["right"] = anyOf(how.Right)
+	}
 	if how.Within != 0 {
 		options["within"] = how.Within.Seconds()
 	}
@@ -388,6 +397,35 @@ func (f *Flow) Join(other *Flow, how Joining) *Flow {
 		options["lateness"] = how.Lateness.Seconds()
 	}
 	return f.then(Step{Op: "join", Fields: how.On, Options: options}, other)
+}
+
+// Table takes the tuples as changes of a table: each replaces the row with its key, or deletes that row if its field operation is
+// "delete". docs/guides/tables.md explains tables.
+func (f *Flow) Table(key ...string) *Flow { return f.then(Step{Op: "table", Fields: key}) }
+
+// Table is Flow.Table for the component's default stream. SQL reads the component as that table too.
+func (d *Declarer) Table(key ...string) *Flow {
+	return d.Flow().then(Step{Op: "table", Fields: key, Options: map[string]any{"declares": true}})
+}
+
+// Changes turns a table into events with the fields operation, old, new and initial. Those that a database's snapshot causes only
+// come if initial is set.
+func (f *Flow) Changes(initial bool) *Flow {
+	return f.then(Step{Op: "changes", Options: map[string]any{"initial": initial}})
+}
+
+// SQLFlow is SQL that can read flows by their names in the map. If it ends with a SELECT, steps can follow the result.
+func (b *Builder) SQLFlow(text string, flows map[string]*Flow) *Flow {
+	names := slices.Sorted(maps.Keys(flows))
+	s := Step{Op: "sql", Options: map[string]any{"text": text, "names": anyOf(names)}, At: caller(2)}
+	for _, name := range names {
+		if s.From = append(s.From, flows[name].index); flows[name].builder != b {
+			s.From[len(s.From)-1] = -1 // the planner reports it
+		}
+	}
+	b.SQL(text)
+	b.topology.Scripts[len(b.topology.Scripts)-1].At = s.At
+	return b.record(s, nil)
 }
 
 // To sends the tuples to a bolt, and returns the flow of what it emits.
@@ -434,7 +472,9 @@ func (b *Builder) mistake(at Position, message string) {
 // addFlows replaces the steps of t, a copy of the builder's topology, by components.
 func (b *Builder) addFlows(t *Topology) {
 	t.Components, t.Problems = slices.Clone(t.Components), slices.Clone(t.Problems)
-	t.planFlows()
+	if t.planFlows(); t.Tables != nil {
+		t.calls = maps.Clone(b.calls)
+	}
 	for i := len(b.topology.Components); i < len(t.Components); i++ {
 		c := &t.Components[i]
 		c.Tasks = 0 // as for all components of a Builder
@@ -524,5 +564,53 @@ func (b *flowBolt) pass(i int, values Values, out *Collector) error {
 		b.meter[i+1].Sample(values)
 	}
 	out.Emit(values...)
+	return nil
+}
+
+// stepsBolt answers the calls of a function of SQL with the setting CallSteps. calls has the code of steps by their keys.
+type stepsBolt struct {
+	calls map[string]flowCall
+	functionBolt
+}
+
+// Open implements Opener.
+func (b *stepsBolt) Open(_ context.Context, task *TaskContext) error {
+	var plan struct {
+		Steps []struct {
+			Key, Source string
+			Emits       Fields
+		}
+		Arguments Fields
+		Results   []int
+	}
+	if err := json.Unmarshal([]byte(fmt.Sprint(task.Config[CallSteps])), &plan); err != nil {
+		return fmt.Errorf("read %s: %w", CallSteps, err)
+	}
+	sources := []*Source{{Stream: DefaultStream, Fields: plan.Arguments}}
+	for i, s := range plan.Steps {
+		sources[i].Component = s.Source
+		sources = append(sources, &Source{Stream: DefaultStream, Fields: s.Emits})
+	}
+	var run func(at int, values Values, rows *[]any) error
+	run = func(at int, values Values, rows *[]any) error {
+		if fields := sources[at].Fields; len(values) != len(fields) {
+			return fmt.Errorf("a step made a tuple with %d values, its fields are %s", len(values), fields)
+		}
+		if at < len(plan.Steps) {
+			next := func(made Values) error { return run(at+1, made, rows) }
+			return b.calls[plan.Steps[at].Key](nil, &Tuple{Source: sources[at], Values: values}, nil, next)
+		}
+		row := make([]any, len(plan.Results))
+		for i, place := range plan.Results {
+			row[i] = values[place]
+		}
+		*rows = append(*rows, row)
+		return nil
+	}
+	b.functionBolt = func(arguments ...any) (any, error) {
+		rows := []any{}
+		err := run(0, arguments, &rows)
+		return rows, err
+	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
 
 // This file is the flow planner of all languages. It works in two passes. planFlows makes components of the recorded steps; their IDs do not
@@ -85,7 +87,7 @@ func (e flowEdge) input(at Position) Input {
 	return in
 }
 
-// flowNode is a step that handles tuples: a declared component, a built-in bolt, or code that a task runs.
+// flowNode is a step that handles tuples: a declared component, a built-in bolt, code that a task runs, or a part of a query.
 type flowNode struct {
 	Step
 	label       string // its part of the ID; "": a declared component
@@ -104,6 +106,10 @@ type flowNode struct {
 	root        string      // the ID of the nearest declared component before it
 	id          string      // of its component
 	fused       []*flowNode // the nodes of the bolt that begins with it; nil: it is in the bolt of the node before it
+
+	inQuery  bool      // it is a step over a table, and has no component of its own
+	isOutput bool      // it is the query that emits the rows of the step before it
+	table    *flowNode // the step in a query that has the same rows as a table; nil: there is none so far
 }
 
 func (n *flowNode) runsCode() bool { return n.label != "" && n.builtin == "" }
@@ -113,6 +119,8 @@ type flowPlanner struct {
 	t     *Topology
 	nodes []*flowNode
 	names map[string]*flowNode // the nodes that have a name
+
+	stateIsRead bool // a state_query reads the current step
 }
 
 // planFlows replaces the steps of the topology by components, and adds errors to its problems. Other topologies must not share its slices of
@@ -121,21 +129,25 @@ func (t *Topology) planFlows() {
 	p := flowPlanner{t: t, names: map[string]*flowNode{}}
 	steps, states := t.Steps, []flowState{}
 	t.Steps = nil
-	for _, s := range steps {
+	for index, s := range steps {
 		var from []flowState
 		for _, i := range s.From {
 			if i >= 0 && i < len(states) {
 				from = append(from, states[i])
 			}
 		}
-		if len(from) != len(s.From) || len(from) == 0 && s.Op != "stream" || len(from) < 2 && (s.Op == "join" || s.Op == "state_query") {
+		begins, readsTwo := s.Op == "stream" || s.Op == "sql", s.Op == "join" || s.Op == "state_query"
+		if len(from) != len(s.From) || len(from) == 0 && !begins || len(from) < 2 && readsTwo {
 			p.errorf(s, "%s uses a flow of another topology", s.Op)
 			return
 		}
+		p.stateIsRead = slices.ContainsFunc(steps, func(other Step) bool { return other.Op == "state_query" && slices.Index(other.From, index) == 1 })
 		states = append(states, p.apply(s, from))
 	}
+	p.finishTables()
 	p.fuse()
 	p.define()
+	p.defineTables()
 	byID := t.byID()
 	for i := range t.Components { // a bolt of a flow comes after its sources
 		_ = t.inferFields(&t.Components[i], byID) // t.Problems has the error
@@ -182,31 +194,47 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 		}
 		return flowState{edges: edges}
 	}
-	n := &flowNode{Step: s, label: s.label(), inputs: f.edges}
-	if len(s.Fields) == 0 && !slices.Contains([]string{"stream", "to", "filter", "peek", "return", "finals", "dedupe", "once"}, s.Op) {
+	if len(s.Fields) == 0 && !slices.Contains(stepsWithoutFields, s.Op) {
 		p.errorf(s, "%s needs the names of its fields", s.Op)
-		n.Fields = Fields{""}
+		s.Fields = Fields{""}
 	}
+	if p.isOverTables(s, from) {
+		result := p.applyToTables(s, from)
+		result.formerKey = p.keyAfter(&flowNode{Step: s}, f)
+		return result
+	}
+	for i := range from {
+		from[i] = p.asEvents(s, from[i])
+		f = from[0]
+	}
+	n := &flowNode{Step: s, label: s.label(), inputs: f.edges}
 	p.describe(n, f, from)
 	p.traceEarly(n)
+	return flowState{edges: []flowEdge{{node: p.add(n)}}, formerKey: p.keyAfter(n, f)}
+}
+
+var stepsWithoutFields = []string{"stream", "to", "filter", "peek", "return", "finals", "dedupe", "once", "changes", "sql"}
+
+// add adds a node whose inputs are set, and returns it.
+func (p *flowPlanner) add(n *flowNode) *flowNode {
 	for _, e := range n.inputs {
 		if e.node.Layer == n.Layer && !e.late {
 			e.node.followers++
 		}
 	}
 	p.nodes = append(p.nodes, n)
-	return flowState{edges: []flowEdge{{node: n}}, formerKey: p.keyAfter(n, f)}
+	return n
 }
 
 // keyAfter returns flowState.formerKey after a node that gets f. It warns of an aggregate that was probably meant to have that key.
 func (p *flowPlanner) keyAfter(n *flowNode, f flowState) Fields {
 	switch n.Op {
-	case "filter", "peek", "each":
+	case "filter", "peek", "each", "dedupe", "once":
 		if f.formerKey == nil && f.edges[0].grouping == FieldsGrouping {
 			return f.edges[0].fields
 		}
 		return f.formerKey
-	case "count", "sum", "aggregate", "persistent_aggregate":
+	case "count", "sum", "aggregate", "persistent_aggregate", "top":
 		if f.formerKey != nil {
 			p.t.Problems = append(p.t.Problems, Problem{
 				Severity: Warning, At: n.At, Hint: "repeat group_by before it, or write global if that is meant",
@@ -271,10 +299,8 @@ func (p *flowPlanner) aggregate(n *flowNode, f flowState) {
 	case n.window == nil && n.Op == "count":
 		n.builtin, n.options["count_as"] = "count", n.Fields[0]
 		return
-	case n.window == nil && n.Op == "top":
-		p.errorf(n.Step, "top needs a window: put a tumbling or sliding window before it, or an aggregate of one")
 	case n.window == nil:
-		p.errorf(n.Step, "%s needs a window: put a tumbling or sliding window before it, or use persistent_aggregate", n.Op)
+		p.errorf(n.Step, "aggregate with a function needs a window: put one before it, name aggregates such as sum(n), or use persistent_aggregate")
 		n.builtin = "" // the built-in bolt would report the same
 	case n.Op == "count":
 		aggregates = []any{"count()"}
@@ -300,6 +326,10 @@ func (p *flowPlanner) join(n *flowNode, left, right flowState) {
 	if len(left.edges) > 1 || len(right.edges) > 1 {
 		p.errorf(n.Step, "a merged flow can't be joined: put a step between merge and join")
 	}
+	if n.Options["outer"] == true {
+		p.errorf(n.Step, "outer is for a join of two tables: remove within and table, or use left")
+	}
+	right = p.withKeyOfLeft(n.Step, right)
 	n.inputs = []flowEdge{left.grouped(FieldsGrouping, n.Fields)[0], right.grouped(FieldsGrouping, n.Fields)[0]}
 	n.builtin, n.options = "join", map[string]any{"on": anyOf(n.Fields)}
 	for _, name := range []string{"within", "lateness"} {
@@ -340,8 +370,8 @@ func merged(first, second map[string]any) map[string]any {
 func (p *flowPlanner) fuse() {
 	first := map[*flowNode]*flowNode{} // of each node's bolt
 	for _, n := range p.nodes {
-		first[n], n.root = n, n.Component
-		if n.label != "" {
+		first[n], n.root = n, cmp.Or(n.Component, n.label)
+		if n.label != "" && len(n.inputs) > 0 {
 			e := n.inputs[0]
 			n.root, n.Source = e.node.root, cmp.Or(e.node.label, e.node.root)
 			fusible := n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && !e.late && e.node.followers == 1 && e.node.Layer == n.Layer &&
@@ -359,25 +389,37 @@ func (p *flowPlanner) fuse() {
 		taken[name] = &Component{}
 	}
 	for _, n := range p.nodes {
-		if n.id = cmp.Or(first[n].id, n.Component); n.id != "" || n.label == "" {
-			continue
+		if n.id = cmp.Or(first[n].id, n.Component); n.id == "" && n.label != "" && !n.inQuery {
+			n.id = takeID(taken, n.generatedID())
 		}
-		var labels []string
-		for _, step := range n.fused {
-			labels = append(labels, step.label)
-		}
-		id := n.root + "." + strings.Join(labels, "_")
-		n.id = id
-		for i := 2; taken[n.id] != nil; i++ {
-			n.id = fmt.Sprintf("%s_%d", id, i) // the second count is count_2
-		}
-		taken[n.id] = &Component{}
 	}
+}
+
+// generatedID returns the ID of the bolt that begins with the node, unless another has it.
+func (n *flowNode) generatedID() string {
+	var labels []string
+	for _, step := range n.fused {
+		labels = append(labels, step.label)
+	}
+	return n.root + "." + strings.Join(labels, "_")
+}
+
+// takeID returns a free ID, and marks it as taken. The second count is count_2.
+func takeID(taken map[string]*Component, id string) string {
+	free := id
+	for i := 2; taken[free] != nil; i++ {
+		free = fmt.Sprintf("%s_%d", id, i)
+	}
+	taken[free] = &Component{}
+	return free
 }
 
 // define adds the components of the nodes, and the inputs of those that the user has declared.
 func (p *flowPlanner) define() {
 	for _, n := range p.nodes {
+		if n.inQuery || n.isOutput {
+			continue
+		}
 		switch c := p.t.Component(n.id); {
 		case n.fused == nil:
 		case n.label != "":
@@ -387,7 +429,10 @@ func (p *flowPlanner) define() {
 		default:
 			n.connect(c)
 		}
-		p.defineErrorRules(n)
+		if c, rules := p.t.Component(n.id), p.errorRulesOf(n); c != nil && rules != nil {
+			declared, _ := c.Config[ErrorRules].(errorclass.Rules)
+			c.Config = merged(c.Config, Config{ErrorRules: merged(declared, rules)})
+		}
 	}
 }
 
@@ -439,10 +484,7 @@ func (n *flowNode) component() Component {
 	case n.Op == "match":
 		n.options["sides"] = n.sides()
 	case n.Op == "join":
-		left, right := n.inputs[0].node.root, n.inputs[1].node.root
-		if left == right {
-			right += "_2"
-		}
+		left, right := n.sidesOfJoin()
 		n.options["sides"] = []any{left, right}
 		if n.Options["table"] == true {
 			n.options["table"] = right
@@ -457,6 +499,14 @@ func (n *flowNode) component() Component {
 		delete(c.Config, ConcurrencyOrdered) // its results are in order by key, so that a slow key does not delay the others
 	}
 	return c
+}
+
+// sidesOfJoin returns the prefixes of the fields that both inputs have.
+func (n *flowNode) sidesOfJoin() (left, right string) {
+	if left, right = n.inputs[0].node.root, n.inputs[1].node.root; left == right {
+		right += "_2"
+	}
+	return left, right
 }
 
 // flowStateName is the name of the state of a persistent_aggregate.

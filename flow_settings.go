@@ -105,9 +105,8 @@ func (p *flowPlanner) callsUser(n *flowNode) bool {
 	return n.runsCode()
 }
 
-// defineErrorRules gives the bolt that begins with a node the rules of all its steps. A rule begins no new bolt, because that would change IDs.
-func (p *flowPlanner) defineErrorRules(n *flowNode) {
-	var rules errorclass.Rules
+// errorRulesOf returns the rules of all steps in the bolt that begins with a node. A rule begins no new bolt, because that would change IDs.
+func (p *flowPlanner) errorRulesOf(n *flowNode) (rules errorclass.Rules) {
 	for _, node := range n.fused {
 		for _, s := range node.errorRules {
 			for _, class := range slices.Sorted(maps.Keys(s.Options)) {
@@ -118,8 +117,5 @@ func (p *flowPlanner) defineErrorRules(n *flowNode) {
 			}
 		}
 	}
-	if c := p.t.Component(n.id); c != nil && rules != nil {
-		declared, _ := c.Config[ErrorRules].(errorclass.Rules)
-		c.Config = merged(c.Config, Config{ErrorRules: merged(declared, rules)})
-	}
+	return rules
 }

@@ -42,7 +42,7 @@ func (p *flowPlanner) late(s Step, f flowState) flowState {
 		// Nothing is late for a top of an earlier window, whose results come with the watermark.
 		windowed := n.window != nil && n.Op != "finals" && (n.Op != "top" || !n.By.Contains(windowTimes[0]))
 		switch {
-		case f.window != nil || e.grouping != "" || e.late || !windowed && !slices.Contains([]string{"join", "match", "to"}, n.Op):
+		case f.window != nil || e.grouping != "" || e.late || n.inQuery || !windowed && !slices.Contains([]string{"join", "match", "to"}, n.Op):
 			p.errorf(s, "late is about the step before it: write it right after the aggregate of a window, a join or a match")
 			return f
 		case n.window["tuples"] != nil:

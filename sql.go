@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -61,19 +62,24 @@ func (b *Builder) setFunctionRules(name string, rules errorclass.Rules) *Builder
 	return b
 }
 
-// FunctionBolt returns the bolt that answers calls of one of Functions, or nil. Its ID ends with the function's name and "()", after
+// FunctionBolt returns the bolt that answers calls of one of Functions or of the steps in Tables, or nil. Its ID ends with the function's name and "()", after
 // a dot or alone; spec/sql.md has the convention.
 //
 // Deprecated: only for gstorm's implementation.
 func (t *Topology) FunctionBolt(id string) *Component {
 	name, isCall := strings.CutSuffix(id[strings.LastIndexByte(id, '.')+1:], "()")
 	f := t.Functions[name]
-	if f == nil || !isCall {
+	runsSteps := t.calls != nil && name != "" && slices.ContainsFunc(t.Tables, func(s TableStep) bool { return s.Function == name })
+	if f == nil && !runsSteps || !isCall {
 		return nil
+	}
+	newBolt := func() Bolt { return functionBolt(f) }
+	if calls := t.calls; runsSteps {
+		newBolt = func() Bolt { return &stepsBolt{calls: calls} }
 	}
 	return &Component{
 		ID: id, Kind: BoltKind, Class: name, Parallelism: 1, Outputs: map[string]Stream{DefaultStream: {Fields: Fields{"result", "row"}}},
-		Implementation: Implementation{Type: NativeImplementation, NewBolt: func() Bolt { return functionBolt(f) }, ErrorClasses: t.ErrorClasses},
+		Implementation: Implementation{Type: NativeImplementation, NewBolt: newBolt, ErrorClasses: t.ErrorClasses},
 		Config:         t.FunctionConfigs[name],
 	}
 }
@@ -107,4 +113,290 @@ func (f functionBolt) Execute(_ context.Context, t *Tuple, out *Collector) error
 		out.Emit(result, values[1])
 	}
 	return err
+}
+
+// The rest of this file finds the steps of flows that become SQL. Steps over tables have no bolts of their own. Wherever their rows leave them, for a sink or
+// as events, the planner adds an output: one query, which has all steps before it up to the streams that they read.
+
+// TableStep is a step over a table, a stream that such steps read, or an output. spec/flows.md lists the operations.
+//
+// Deprecated: only for gstorm's implementation.
+type TableStep struct {
+	// Step has indexes of Topology.Tables in From.
+	Step
+	// ID is that of an output's bolt. Other steps are views of this name.
+	ID string `json:"id,omitempty"`
+	// Stream is that of Component, which an operation stream reads.
+	Stream string `json:"stream,omitempty"`
+	// IsOutput says that the step is an output.
+	IsOutput bool `json:"output,omitempty"`
+	// Function names the function of SQL that runs the step together with its neighbours of the same Function; "": it runs no code.
+	Function string `json:"function,omitempty"`
+	// Config has the settings of the function's bolt.
+	Config Config `json:"config,omitempty"`
+	// Tasks is the parallelism that the step asks for; 0: none.
+	Tasks int `json:"tasks,omitempty"`
+}
+
+// rowSteps are the steps that handle each row alone.
+var rowSteps = []string{"map", "flat_map", "each", "filter", "peek", "project", "finals"}
+
+// isTable reports whether the flow's last step is in a query.
+func (f flowState) isTable() bool {
+	return slices.ContainsFunc(f.edges, func(e flowEdge) bool { return e.node.inQuery })
+}
+
+// isOverTables reports whether a step is a part of a query.
+func (p *flowPlanner) isOverTables(s Step, from []flowState) bool {
+	switch s.Op {
+	case "stream":
+		return false
+	case "table", "changes", "sql":
+		return true
+	}
+	f := from[0]
+	if f.window != nil {
+		return false
+	}
+	switch s.Op {
+	case "sum":
+		return true
+	case "aggregate":
+		return s.Options["aggregates"] != nil
+	case "top":
+		return f.edges[0].node.window == nil || f.edges[0].late
+	case "count":
+		recounts := slices.ContainsFunc(f.edges, func(e flowEdge) bool { n := e.updater(); return n != nil && n.window == nil })
+		return f.isTable() || recounts && !p.stateIsRead
+	case "join":
+		return s.Options["within"] == nil && (s.Options["table"] != true || from[1].isTable())
+	}
+	return f.isTable() && (s.Op == "to" || s.Op != "finals" && slices.Contains(rowSteps, s.Op))
+}
+
+// updater returns the node with a bolt whose results replace each other by a key, and reach the edge through rowSteps alone; nil: there is none.
+func (e flowEdge) updater() *flowNode {
+	switch n := e.node; {
+	case e.late || n.inQuery:
+		return nil
+	case slices.Contains(rowSteps, n.Op) && len(n.inputs) == 1:
+		return n.inputs[0].updater()
+	case n.window != nil && n.window["tuples"] == nil, n.window == nil && (n.Op == "count" || n.Op == "persistent_aggregate"):
+		return n
+	}
+	return nil
+}
+
+// applyToTables is apply for a step for which isOverTables holds.
+func (p *flowPlanner) applyToTables(s Step, from []flowState) flowState {
+	var inputs []*flowNode
+	for i, f := range from {
+		p.forbidWindow(s, f)
+		takesEvents := s.Op == "table" && !f.isTable() || s.Op == "join" && s.Options["table"] == true && i == 0
+		inputs = append(inputs, p.queried(s, f, takesEvents))
+	}
+	var last *flowNode
+	switch s.Op {
+	case "changes":
+		last = p.addOutput(s, "changes", inputs[0])
+		last.label, last.name = s.label(), ""
+	case "to":
+		edge := flowEdge{node: p.addOutput(s, "to", inputs[0]), grouping: from[0].edges[0].grouping, fields: from[0].edges[0].fields}
+		edge.node.Options = map[string]any{"sink": s.Component}
+		last = p.add(&flowNode{Step: s, inputs: []flowEdge{edge}})
+	case "count", "sum", "aggregate", "top":
+		_, s.By = from[0].keyed()
+		if last = p.addToQuery(s, inputs...); s.Op == "count" && !from[0].isTable() { // a released step, whose consumers know no deletes
+			count := p.addOutput(s, "count", last)
+			count.By, count.table, last = s.By, last, count
+		}
+	default:
+		last = p.addToQuery(s, inputs...)
+	}
+	return flowState{edges: []flowEdge{{node: last}}}
+}
+
+// addToQuery adds the node of a step over tables.
+func (p *flowPlanner) addToQuery(s Step, inputs ...*flowNode) *flowNode {
+	n := &flowNode{Step: s, label: s.label(), inQuery: true}
+	if s.Op == "finals" || !slices.Contains(rowSteps, s.Op) {
+		n.builtin = "sql"
+	}
+	for _, input := range inputs {
+		n.inputs = append(n.inputs, flowEdge{node: input})
+	}
+	return p.add(n)
+}
+
+// addOutput adds a query that emits the rows of a node for the step s. The first one gets the node's name.
+func (p *flowPlanner) addOutput(s Step, op string, of *flowNode) *flowNode {
+	n := &flowNode{Step: Step{Op: op, Options: s.Options, Layer: s.Layer, At: s.At}, label: of.label, builtin: "sql", isOutput: true}
+	if !slices.ContainsFunc(p.nodes, func(other *flowNode) bool { return other.isOutput && other.name == of.name }) {
+		n.name = of.name
+	}
+	n.inputs = []flowEdge{{node: of}}
+	return p.add(n)
+}
+
+// queried returns the node in a query that has the rows of a flow for the step s. With asEvents, no row replaces another.
+func (p *flowPlanner) queried(s Step, f flowState, asEvents bool) *flowNode {
+	var nodes []*flowNode
+	for _, e := range f.edges {
+		if e.node.inQuery || !asEvents && e.updater() != nil {
+			nodes = append(nodes, p.tableOf(s, e.node))
+		} else {
+			nodes = append(nodes, p.streamOf(s, e))
+		}
+	}
+	if len(nodes) == 1 {
+		return nodes[0]
+	}
+	return p.addToQuery(Step{Op: "merge", Layer: s.Layer, At: s.At}, nodes...)
+}
+
+// streamOf returns a node that reads an edge into a query.
+func (p *flowPlanner) streamOf(s Step, e flowEdge) *flowNode {
+	n := &flowNode{Step: Step{Op: "stream", Layer: s.Layer, At: s.At}, label: "stream", builtin: "sql", inQuery: true}
+	n.inputs = []flowEdge{{node: e.node, late: e.late}}
+	return p.add(n)
+}
+
+// tableOf returns the node in a query for one that is in a query or has an updater. The steps after the updater are repeated in
+// the query, because their bolts would not delete a row that no longer passes a filter.
+func (p *flowPlanner) tableOf(s Step, n *flowNode) *flowNode {
+	switch {
+	case n.inQuery:
+		return n
+	case n.table != nil:
+	case slices.Contains(rowSteps, n.Op):
+		n.table = p.addToQuery(n.Step, p.tableOf(s, n.inputs[0].node))
+		n.table.concurrency, n.table.errorRules = n.concurrency, n.errorRules
+	default:
+		key := n.By
+		if n.window != nil {
+			key = slices.Concat(slices.DeleteFunc(slices.Clone(key), windowTimes.Contains), windowTimes[:1])
+		}
+		n.table = p.addToQuery(Step{Op: "table", Fields: key, Layer: s.Layer, At: n.At}, p.streamOf(s, flowEdge{node: n}))
+	}
+	return n.table
+}
+
+// asEvents returns a flow without steps in queries, for the step s. Whether such a step has events is only known once its query is planned.
+func (p *flowPlanner) asEvents(s Step, f flowState) flowState {
+	f.edges = slices.Clone(f.edges)
+	for i, e := range f.edges {
+		if e.node.inQuery {
+			f.edges[i].node = p.addOutput(s, "events", e.node)
+			f.edges[i].node.Options = map[string]any{"step": s.Op}
+		}
+	}
+	return f
+}
+
+// withKeyOfLeft returns the right side of a join by time, in which the key has the names of the left side.
+func (p *flowPlanner) withKeyOfLeft(join Step, right flowState) flowState {
+	if join.Options["right"] == nil {
+		return right
+	}
+	rename := Step{Op: "rename", Fields: join.Fields, Options: join.Options, Layer: join.Layer, At: join.At}
+	return p.asEvents(join, flowState{edges: []flowEdge{{node: p.addToQuery(rename, p.queried(join, right, true))}}})
+}
+
+// finishTables is called after the last step. It removes the nodes that only a query has needed, and gives an output to steps over tables that have no follower.
+func (p *flowPlanner) finishTables() {
+	for _, n := range slices.Backward(slices.Clone(p.nodes)) {
+		if n.Op == "sql" {
+			p.takeScript(n)
+		}
+		isRepeated := n.table != nil && p.isFollowed(n.table, n) && (n.isOutput || slices.Contains(rowSteps, n.Op))
+		switch {
+		case p.isFollowed(n, nil):
+		case isRepeated && n.name == "", n.Op == "sql" && len(n.inputs) == 0:
+			p.remove(n)
+		case n.Op == "sql":
+			n.Op, n.inQuery, n.isOutput = "script", false, true
+		case n.inQuery:
+			p.addOutput(n.Step, "view", n)
+		case n.isOutput && n.Op == "count":
+			n.Op = "view"
+		}
+	}
+}
+
+// isFollowed reports whether a node other than except gets the rows of n.
+func (p *flowPlanner) isFollowed(n, except *flowNode) bool {
+	return slices.ContainsFunc(p.nodes, func(other *flowNode) bool {
+		return other != except && slices.ContainsFunc(other.inputs, func(e flowEdge) bool { return e.node == n })
+	})
+}
+
+func (p *flowPlanner) remove(n *flowNode) {
+	for _, e := range n.inputs {
+		if e.node.Layer == n.Layer {
+			e.node.followers--
+		}
+	}
+	p.nodes = slices.DeleteFunc(p.nodes, func(other *flowNode) bool { return other == n })
+}
+
+// takeScript removes the script of a step sql from the topology, unless it has nothing to do with flows.
+func (p *flowPlanner) takeScript(n *flowNode) {
+	i := slices.IndexFunc(p.t.Scripts, func(s Script) bool { return s.Text == n.Options["text"] })
+	if i >= 0 && (len(n.inputs) > 0 || p.isFollowed(n, nil)) {
+		n.Options = merged(n.Options, map[string]any{"functions": anyOf(p.t.Scripts[i].Functions)})
+		p.t.Scripts = slices.Delete(slices.Clone(p.t.Scripts), i, i+1)
+	}
+}
+
+// notInFunctionNames matches what SQL does not allow in the name of a function.
+var notInFunctionNames = regexp.MustCompile(`^\pN|[^\pL\pN_]+`)
+
+// defineTables sets Topology.Tables.
+func (p *flowPlanner) defineTables() {
+	views, functions := p.t.byID(), map[string]*Component{}
+	places, firsts := map[*flowNode]int{}, map[*flowNode]TableStep{}
+	for _, n := range p.nodes {
+		if !n.inQuery && !n.isOutput {
+			continue
+		}
+		s := TableStep{Step: n.Step, ID: n.id, IsOutput: n.isOutput, Tasks: n.parallelism}
+		if s.From = nil; n.inQuery {
+			s.ID = takeID(views, n.root+"."+n.label)
+		}
+		for _, e := range n.inputs {
+			if in := e.input(n.At); n.Op == "stream" {
+				s.Component, s.Stream = in.From, in.Stream
+			} else {
+				s.From = append(s.From, places[e.node])
+			}
+		}
+		if n.Op == "join" {
+			left, right := n.sidesOfJoin()
+			s.Options = merged(s.Options, map[string]any{"sides": []any{left, right}})
+		}
+		if slices.ContainsFunc(n.fused, func(step *flowNode) bool { return step.runsCode() && step.Op != "project" }) {
+			s.Function = takeID(functions, notInFunctionNames.ReplaceAllString(n.generatedID(), "_"))
+			s.Config = p.configOfFunction(n)
+			for _, step := range n.fused {
+				firsts[step] = s
+			}
+		}
+		s.Function, s.Config = firsts[n].Function, firsts[n].Config
+		places[n] = len(p.t.Tables)
+		p.t.Tables = append(p.t.Tables, s)
+	}
+}
+
+// configOfFunction returns the settings of the function that begins with a node.
+func (p *flowPlanner) configOfFunction(n *flowNode) Config {
+	config := Config{}
+	for _, step := range n.fused {
+		if step.concurrency != nil {
+			config[Concurrency], config[ConcurrencyOrdered] = step.concurrency[Concurrency], true
+		}
+	}
+	if rules := p.errorRulesOf(n); rules != nil {
+		config[ErrorRules] = rules
+	}
+	return config
 }

@@ -1,6 +1,7 @@
 package gstorm
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -46,8 +47,13 @@ type Topology struct {
 	ErrorClasses []error `json:"-"`
 	// Steps are the calls of the flow API that a library has recorded. ReadTopology and Builder.Topology replace them by components.
 	Steps []Step `json:"steps,omitempty"`
+	// Tables are the steps of flows over tables. Package stream/sql replaces them by components.
+	Tables []TableStep `json:"tables,omitempty"`
 	// Problems are the mistakes that the front end has found, before Validate.
 	Problems Problems `json:"problems,omitempty"`
+
+	calls     map[string]flowCall // of the steps in Go that Tables has, by their keys
+	typeOrder map[string]Fields   // by component: the names in its option types, as its description has ordered them
 }
 
 // Query is a query over the streams of a topology. Before a topology is validated, package stream/sql makes built-in components of its queries.
@@ -216,7 +222,8 @@ func (t *Topology) nearestComponent(id string) string {
 // ReadTopology parses a topology description and makes components of its flows. Numbers in configurations keep their text. It fails
 // if the text is no description or has a later version; Validate checks the content.
 func ReadTopology(r io.Reader) (*Topology, error) {
-	d := json.NewDecoder(r)
+	var text bytes.Buffer
+	d := json.NewDecoder(io.TeeReader(r, &text))
 	d.UseNumber()
 	var t Topology
 	if err := d.Decode(&t); err != nil {
@@ -225,6 +232,7 @@ func ReadTopology(r io.Reader) (*Topology, error) {
 	if t.Version != DescriptionVersion {
 		return nil, fmt.Errorf("topology description has version %d, this gstorm reads version %d", t.Version, DescriptionVersion)
 	}
+	t.readTypeOrder(&text)
 	if len(t.Steps) > 0 {
 		t.planFlows()
 	}

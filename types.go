@@ -1,10 +1,13 @@
 package gstorm
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -110,4 +113,61 @@ func (t *Tuple) Bytes(field string) ([]byte, error) {
 		return nil, fmt.Errorf("field %q of a tuple of %s is %v, not bytes", field, t.Source.Component, v)
 	}
 	return decoded, nil
+}
+
+// readTypeOrder sets typeOrder from the text of the topology's description. Its maps have lost the order.
+func (t *Topology) readTypeOrder(description io.Reader) {
+	if !slices.ContainsFunc(t.Components, func(c Component) bool { return c.onlyHasTypes() }) {
+		return
+	}
+	var described struct {
+		Components []struct {
+			Run struct {
+				Options struct{ Types json.RawMessage }
+			}
+		}
+	}
+	_ = json.NewDecoder(description).Decode(&described) // it was read before
+	t.typeOrder = map[string]Fields{}
+	for i, c := range described.Components {
+		d, id := json.NewDecoder(bytes.NewReader(c.Run.Options.Types)), t.Components[i].ID
+		if brace, _ := d.Token(); brace != json.Delim('{') {
+			continue
+		}
+		for d.More() {
+			name, _ := d.Token()
+			t.typeOrder[id] = append(t.typeOrder[id], fmt.Sprint(name))
+			_ = d.Decode(new(json.RawMessage))
+		}
+	}
+}
+
+// onlyHasTypes reports whether the component is a built-in spout with the option types, and without the option fields.
+func (c *Component) onlyHasTypes() bool {
+	options := c.Implementation.Options
+	return c.Kind == SpoutKind && options[TypesOption] != nil && options["fields"] == nil
+}
+
+// declareFieldsByTypes gives such a spout the option fields, if it would otherwise emit each record as one value.
+func (t *Topology) declareFieldsByTypes(c *Component, builtins Builtins) {
+	types := reflect.ValueOf(c.Implementation.Options[TypesOption])
+	if !c.onlyHasTypes() || types.Kind() != reflect.Map || len(c.Outputs) > 0 {
+		return
+	}
+	names := slices.Clone(t.typeOrder[c.ID])
+	if names == nil {
+		for _, name := range types.MapKeys() {
+			names = append(names, name.String())
+		}
+		slices.Sort(names)
+	}
+	outline, err := builtins(c.Kind, &c.Implementation, nil)
+	own := outline.Outputs[DefaultStream].Fields
+	if err != nil || !own.Contains("value") {
+		return
+	}
+	columns := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name != "value" && own.Contains(name) })
+	if len(columns) > 0 && !slices.Equal(columns, Fields{"value"}) {
+		c.Implementation.Options = merged(c.Implementation.Options, map[string]any{"fields": anyOf(columns)})
+	}
 }

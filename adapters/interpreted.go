@@ -103,7 +103,7 @@ func (s *interpretedSession) keepRequested() error {
 		c.Inputs = nil
 		kept = append(kept, *c)
 	}
-	t.Components, t.Queries, t.Scripts = kept, nil, nil
+	t.Components, t.Queries, t.Scripts, t.Tables = kept, nil, nil, nil
 	return nil
 }
 
@@ -206,6 +206,9 @@ func (s *interpretedSession) direct(argv []string) []string {
 // taskEnvironment returns the variables of a task of c.
 func (s *interpretedSession) taskEnvironment(c *gstorm.Component) map[string]string {
 	env := s.environment("task")
+	if plan, runsSteps := c.Config[gstorm.CallSteps].(string); runsSteps {
+		env[stepsVariable] = plan
+	}
 	if len(c.Fused) == 0 {
 		return env
 	}

@@ -149,6 +149,12 @@ func (h *Harness) Received(bolt string) []gstorm.Values {
 	return h.values(h.harness.Received(bolt))
 }
 
+// Table returns the current rows of a table: those that a sink holds, or those of a named step.
+func (h *Harness) Table(component string) []gstorm.Values {
+	h.test.Helper()
+	return h.values(h.harness.Table(component))
+}
+
 func (h *Harness) values(tuples []gstorm.Tuple, err error) (all []gstorm.Values) {
 	h.test.Helper()
 	h.check(err)

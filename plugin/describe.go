@@ -74,7 +74,7 @@ func (r request) description(topologies []*gstorm.Topology) (*gstorm.Topology, g
 		d.Classes = append(d.Classes, t.Name)
 	}
 	if r.components != nil {
-		d.Components, d.Scripts = nil, nil
+		d.Components, d.Scripts, d.Tables = nil, nil, nil
 		for _, id := range r.components {
 			c := find(topologies, t, id)
 			if c == nil {
@@ -87,6 +87,10 @@ func (r request) description(topologies []*gstorm.Topology) (*gstorm.Topology, g
 	d.Problems, d.Scripts = slices.Clone(d.Problems), slices.Clone(d.Scripts)
 	for i := range d.Scripts {
 		d.Scripts[i].At = r.position(d.Scripts[i].At)
+	}
+	d.Tables = slices.Clone(d.Tables)
+	for i := range d.Tables {
+		d.Tables[i].At = r.position(d.Tables[i].At)
 	}
 	for i := range d.Components {
 		c := &d.Components[i]

@@ -259,7 +259,7 @@ func (c *changes) take(ctx context.Context, t *table, at offset, what change) er
 		if halfSent := at.position == c.sent.position && at.Number == c.sent.Number; !oldCopied && !halfSent {
 			first := at
 			first.Half = true
-			c.send(first, change{broker.Delete, what.timestamp, what.old, what.old})
+			c.send(first, change{broker.Delete, what.timestamp, what.old, what.old, false})
 		}
 		what.old = record{}
 	}

@@ -213,6 +213,7 @@ type change struct {
 	operation string
 	timestamp int64
 	row, old  record
+	copied    bool // it is a part of a snapshot
 }
 
 // send adds the message of a change.
@@ -236,11 +237,12 @@ func (c *changes) send(at offset, what change) {
 type origin struct {
 	table, operation string
 	timestamp        int64
+	copied           bool
 }
 
 // metadataOf returns the values of the option metadata. Successive changes share them where they can.
 func (c *changes) metadataOf(table string, what change) (values []any, err error) {
-	from, own := origin{table, what.operation, what.timestamp}, what.old.values != nil
+	from, own := origin{table, what.operation, what.timestamp, what.copied}, what.old.values != nil
 	if !own && from == c.lastOrigin {
 		return c.lastMetadata, nil
 	}
@@ -253,6 +255,8 @@ func (c *changes) metadataOf(table string, what change) (values []any, err error
 			values[i] = table
 		case name == "timestamp":
 			values[i] = what.timestamp
+		case name == "snapshot_row":
+			values[i] = what.copied
 		case name == "unchanged":
 			values[i] = []any{}
 		case !own:

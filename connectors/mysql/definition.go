@@ -29,7 +29,7 @@ func Definitions() []catalog.Definition {
 }
 
 // changeFields are those that the option metadata can add.
-var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged", "truncated_partition"}
+var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged", "truncated_partition", "snapshot_row"}
 
 func changesDefinition() catalog.Definition {
 	return catalog.Definition{
@@ -44,7 +44,7 @@ func changesDefinition() catalog.Definition {
 			{Name: "tables", Type: catalog.Texts, Required: true, Doc: "names of the tables, also with their databases"},
 			{Name: "group", Type: catalog.Text, Doc: "name under which the offset is stored without `--state`; the default is `TOPOLOGY-COMPONENT`"},
 			{Name: "start", Type: catalog.Text, Default: broker.StartNew, Choices: []string{startFirst, broker.StartNew}, Doc: "`first`: a snapshot of each table as inserts, then its changes; `new`: only the changes after the first start"},
-			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `timestamp` is that of the commit, in milliseconds since 1970, which MariaDB has in whole seconds. "+
+			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `snapshot_row` is true for the changes of a snapshot; `timestamp` is that of the commit, in milliseconds since 1970, which MariaDB has in whole seconds. "+
 				"`old` is the row before an update or delete. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`, and `truncated_partition` is the name. "+
 				"Without `old`, an update of the key is emitted as a delete and an update. `unchanged` is always empty"),
 			{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; one that no table has is an error. Without it, the field `value` has an object of all"},

@@ -296,7 +296,7 @@ func (c *changes) readPage(ctx context.Context, t *table) (bool, error) {
 			}
 		}
 		rows++
-		c.send(upTo(r.keyTexts()), change{operation: broker.Insert, timestamp: c.snapshot.at, row: r})
+		c.send(upTo(r.keyTexts()), change{operation: broker.Insert, timestamp: c.snapshot.at, row: r, copied: true})
 	})
 	if err != nil || rows == limit || size > 2*pageBytes {
 		c.snapshot.page = min(1+rows*pageBytes/(size+1), 4*limit, atOnce)

@@ -122,7 +122,7 @@ func (c *changes) truncate() error {
 			source.Truncate = source.Truncate[:i]
 			at := c.sent.with(source)
 			at.table = t.name
-			c.send(at, change{operation: broker.Truncate, timestamp: time.Now().UnixMilli()})
+			c.send(at, change{operation: broker.Truncate, timestamp: time.Now().UnixMilli(), copied: true})
 		}
 	}
 	return nil

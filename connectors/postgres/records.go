@@ -180,6 +180,8 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 			value = at.table
 		case name == "timestamp":
 			value = timestamp
+		case name == "snapshot_row":
+			value = at.copied
 		case name == "unchanged":
 			list := make([]any, len(row.unchanged))
 			for i, column := range row.unchanged {

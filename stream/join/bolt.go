@@ -28,6 +28,7 @@ type bolt struct {
 	rules    Rules
 	on       []string // in the order of the keys (gstorm.Keeper)
 	sides    []string
+	changes  []string        // the option
 	sources  []gstorm.Source // of the sides
 	columns  []column
 	sideKeys bool // the option side_keys
@@ -60,6 +61,7 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 		fields[i] = b.sources[i].Fields
 	}
 	b.columns = columnsOf(b.on, b.sides, fields, b.rules.main(), b.sideKeys)
+	b.join.operations = b.placesOfOperation()
 	b.on, b.own = task.KeyFields(b.on)
 	if !b.own {
 		b.join.saving = false // SaveState saves nothing, so no row must wait for it
@@ -120,6 +122,11 @@ func (b *bolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collector
 func (b *bolt) add(side int, key string, at int64, values []any, out *gstorm.Collector) (inTime bool) {
 	if b.policy.Corrects() {
 		return b.join.addAllowed(side, key, at, late.Watermark(out), values, b.emitter(out))
+	}
+	if b.loading.isLive && !b.join.isTable(side) && b.loading.loaded() {
+		b.join.takeTables(b.emitter(out))
+		b.join.lookUp(side, key, at, values, b.emitter(out))
+		return true
 	}
 	if b.join.isLateLookup(side, at) && b.loading.loaded() {
 		b.join.lookUp(side, key, at, values, b.emitter(out))

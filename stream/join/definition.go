@@ -25,6 +25,7 @@ func Definition() catalog.Definition {
 			{Name: "within", Type: catalog.Seconds, Doc: "join each tuple of the first stream with those of the others whose times differ by no more than this"},
 			{Name: "lateness", Type: catalog.Seconds, Doc: "with `within`: the [allowed lateness](docs/concepts/late-rows.md#sessions-and-joins), for which a late tuple still finds its matches"},
 			{Name: "table", Type: catalog.Texts, Doc: "instead of `within`: these sides are tables, whose tuples each replace the one before. Each tuple of the other side is joined with what the tables have at its time"},
+			{Name: "changes", Type: catalog.Texts, Doc: "those of `table` in which the `operation` `delete` removes the row. Without it, the tables that get this field from change capture"},
 			{Name: "kind", Type: catalog.Text, Default: "inner", Choices: []string{"inner", "left"}, Doc: "`left` also emits the tuples of the first stream, or of the one that is not a table, that have no match; the missing fields are null"},
 			{Name: "sides", Type: catalog.Texts, Doc: "names of the streams, in the order of the inputs; without it the IDs of their components"},
 			{Name: "side_keys", Type: catalog.Truth, Doc: "also emit the fields of `on` for each other side, last, with names such as `payments.id`. In a left join they are null where that side is missing"},
@@ -57,6 +58,12 @@ func makeJoin(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		}
 		if errors.Join(errs...) == nil && len(tables) != len(b.sides)-1 {
 			errs = append(errs, errors.New("option table: one side must be no table, and all others must be tables"))
+		}
+	}
+	b.changes = v.Texts("changes")
+	for _, name := range b.changes {
+		if !slices.Contains(v.Texts("table"), name) {
+			errs = append(errs, fmt.Errorf("option changes: %q is none of the sides in the option table", name))
 		}
 	}
 	if v.Has("within") == (b.rules.Tables != nil) {

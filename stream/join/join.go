@@ -72,6 +72,9 @@ type Join struct {
 	changed []*Row // since the last save
 	result  []*Row // scratch
 
+	operations     []int // by side: the place of the field that marks a delete, or -1; nil: no side has one
+	newestOfTables int64 // the highest time at which a row of a table is due
+
 	spilled *spilled // nil: rows stay in memory
 	runs
 
@@ -85,7 +88,7 @@ type Join struct {
 // New returns a join without rows.
 func New(rules Rules) *Join {
 	j := &Join{rules: rules, keep: rules.Within, groups: map[string]*group{}, reached: math.MinInt64, result: make([]*Row, rules.Sides)}
-	j.stored = make([]int, rules.Sides)
+	j.stored, j.newestOfTables = make([]int, rules.Sides), math.MinInt64
 	if rules.Sides > 2 || rules.Left {
 		j.keep *= 2 // a row of the first side may come Within later, and is looked at again Within after its own time
 	}
@@ -136,7 +139,9 @@ func (j *Join) newRow(name Name, values []any) *Row {
 		j.met++
 	}
 	r := &Row{At: name.At, Values: values, side: name.Side, delay: name.Delay, number: name.Number, group: g}
-	r.order = j.orderOf(name.Side)
+	if r.order = j.orderOf(name.Side); j.isTable(name.Side) {
+		j.newestOfTables = max(j.newestOfTables, r.due())
+	}
 	if j.spilled != nil {
 		j.spilled.count(r)
 	}
@@ -232,7 +237,7 @@ func (j *Join) take(r *Row, emit func(int64, []*Row)) {
 		found := true
 		for side := range rows {
 			if side != r.side {
-				rows[side] = j.current(r.group, side)
+				rows[side] = j.visible(j.current(r.group, side))
 			}
 			found = found && rows[side] != nil
 		}

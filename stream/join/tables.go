@@ -1,12 +1,21 @@
 package join
 
-import "github.com/gstorm/gstorm/internal/value/eventtime"
+import (
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+)
 
 // loading is what the bolt knows about the first rows of its tables.
 type loading struct {
 	inputs []eventtime.TableInput // by side; nil: the host awaits no table
 	loaded func() bool
 	dated  bool // a restored row of an untimed table has a time of its own, so an earlier run has loaded the tables
+	// isLive says that all tables are lookup tables, and that one can change while the job runs. The times of their rows say nothing about
+	// those of the stream, so a row of the stream is joined when it arrives.
+	isLive bool
 }
 
 // AwaitTables implements eventtime.TableBolt.
@@ -15,6 +24,33 @@ func (b *bolt) AwaitTables(inputs []eventtime.TableInput, loaded func() bool) {
 	b.join.looksUp = b.rules.Tables != nil && inputs != nil && !b.late.IsRead()
 	for side, isTable := range b.rules.Tables {
 		b.join.looksUp = b.join.looksUp && (!isTable || inputs[side].Reloads || inputs[side].Untimed)
+	}
+	isLive := func(in eventtime.TableInput) bool { return in.Untimed && !in.Reloads }
+	b.loading.isLive = b.join.looksUp && slices.ContainsFunc(inputs, isLive)
+}
+
+// placesOfOperation returns Join.operations.
+func (b *bolt) placesOfOperation() (places []int) {
+	for side, name := range b.sides {
+		if places = append(places, -1); slices.Contains(b.changes, name) {
+			places[side] = b.sources[side].Fields.Index(rowkind.Operation)
+		}
+	}
+	return places
+}
+
+// visible returns a row of a table, or nil if it is a delete. A delete stays stored, so that no older row takes its place.
+func (j *Join) visible(r *Row) *Row {
+	if r == nil || j.operations == nil || j.operations[r.side] < 0 || packed.Portable(r.Values[j.operations[r.side]]) != "delete" {
+		return r
+	}
+	return nil
+}
+
+// takeTables puts all rows that the tables have got into effect.
+func (j *Join) takeTables(emit func(int64, []*Row)) {
+	if j.settle(); j.newestOfTables >= j.reached {
+		j.advance(j.newestOfTables+1, 0, emit)
 	}
 }
 

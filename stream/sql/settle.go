@@ -8,11 +8,13 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/typing"
+	"github.com/gstorm/gstorm/internal/query/flowsql"
 )
 
 // Settle replaces the queries and scripts of a topology by components, and returns the errors in them, and warnings. It is called after ReplaceSpouts and
 // before SettleBuiltins.
 func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
+	flowsql.PrepareSources(t, builtins)
 	var waiting []waitingQuery
 	for _, written := range t.Queries {
 		q, err := Parse(written.Text)
@@ -51,7 +53,11 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 		}
 		waiting = slices.DeleteFunc(slices.Clone(waiting), func(q waitingQuery) bool { return slices.Contains(ready, q) })
 	}
-	return append(problems, settleScripts(t, builtins)...)
+	tables := newTableQueries(t, builtins)
+	tables.settle() // scripts can read their results, and they those of scripts
+	problems = append(problems, settleScripts(t, builtins)...)
+	tables.settle()
+	return append(problems, tables.finish()...)
 }
 
 // waitingQuery is a query whose components were not made yet.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/query/flowsql"
 	"github.com/gstorm/gstorm/internal/query/job"
 )
 
@@ -31,19 +32,24 @@ func settleScripts(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstor
 			}
 		}
 		tables = append(tables, job.Tables(script.Text)...)
-		for _, c := range compiled.Components {
-			if own := t.FunctionBolt(c.ID); own != nil && c.Implementation.File == "" {
-				if own.Config != nil {
-					c.Config = own.Config.Merge(c.Config)
-				}
-				c.Implementation = own.Implementation
-			}
-			t.Components = append(t.Components, c)
-		}
+		addCompiled(t, compiled.Components)
 		problems = append(problems, compiled.Warnings...)
 	}
 	t.Scripts = nil
 	return problems
+}
+
+// addCompiled adds the components of a script, and gives the bolts of functions in Go their code.
+func addCompiled(t *gstorm.Topology, components []gstorm.Component) {
+	for _, c := range components {
+		if own := t.FunctionBolt(c.ID); own != nil && c.Implementation.File == "" {
+			if own.Config != nil {
+				c.Config = own.Config.Merge(c.Config)
+			}
+			c.Implementation = own.Implementation
+		}
+		t.Components = append(t.Components, c)
+	}
 }
 
 func isSubscribed(t *gstorm.Topology, id string) bool {
@@ -65,5 +71,9 @@ func (s settled) stream(name string) (*job.Stream, error) {
 	if found.Fields, err = s.fields(found.Component, found.Stream); err != nil {
 		return nil, err
 	}
-	return job.StreamOf(s.topology, found)
+	stream, err := job.StreamOf(s.topology, found)
+	if err == nil && found.Stream == gstorm.DefaultStream {
+		stream.Key = flowsql.DeclaredKey(s.topology, found.Component)
+	}
+	return stream, err
 }

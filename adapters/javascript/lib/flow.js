@@ -223,11 +223,27 @@ class Flow {
 
   /**
    * @param {Flow} other
-   * @param {{ on: Names, within?: number, table?: boolean, left?: boolean, lateness?: number }} options
+   * @param {{ on: Names | Record<string, string>, within?: number, table?: boolean, left?: boolean, outer?: boolean, lateness?: number }} options
    */
-  join(other, { on, within, table, left, lateness }) {
-    const options = { within: within ?? null, table: Boolean(table), left: Boolean(left), lateness };
-    return this.#after({ op: 'join', names: [on].flat(), options }, [other]);
+  join(other, { on, within, table, left, outer, lateness }) {
+    const options = { within: within ?? null, table: Boolean(table), left: Boolean(left), lateness, ...(outer && { outer: true }) };
+    if (!schema.isObject(on)) return this.#after({ op: 'join', names: /** @type {string[]} */ ([on].flat()), options }, [other]);
+    return this.#after({ op: 'join', names: Object.keys(on), options: { ...options, right: Object.values(on) } }, [other]);
+  }
+
+  /** @param {object} [options] */
+  changes(options) {
+    return this.#after({ op: 'changes', options: { initial: Boolean(known('changes', options, ['initial']).initial) } });
+  }
+
+  /**
+   * Returns the flow after a step that the topology's builder records.
+   * @param {Plan} plan
+   * @param {Call} call
+   * @param {Flow[]} from
+   */
+  static after(plan, call, from) {
+    return new Flow(plan, plan.steps.add(call, from.map((flow) => flow.#step)));
   }
 
   /**
@@ -253,7 +269,7 @@ class Flow {
    * @param {Flow[]} others the flows in its arguments
    */
   #after(call, others = []) {
-    return new Flow(this.#plan, this.#plan.steps.add(call, [this, ...others].map((flow) => flow.#step)));
+    return Flow.after(this.#plan, call, [this, ...others]);
   }
 
   /**

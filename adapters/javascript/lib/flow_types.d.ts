@@ -52,6 +52,10 @@ type Aggregated<R, C extends Carried, More> = Flow<
   0 extends 1 & C ? Untyped : With<Picked<R, C['key']> & C['window'], More>,
   { key: never; window: {}; late: R & {} }
 >;
+/** The flow of a top: a list for each window, or else a table. */
+type Top<R, C extends Carried> = 'window_start' extends keyof R | keyof C['window']
+  ? Aggregated<R, C, WindowFields<R, {}> & { top: any[][] }>
+  : Flow<With<R, { rank: number }>, Plain>;
 /** That of a flow whose late tuples come from one of several inputs. */
 type Sided = { key: never; window: {}; late: { side: string; tuple: Untyped } };
 
@@ -97,15 +101,29 @@ type SessionOptions = Omit<FlowWindowOptions, 'offset'>;
 type CountOptions = Omit<SessionOptions, 'lateness'> & { slide?: number };
 
 export interface JoinOptions<F extends string = string> {
-  on: F | F[];
+  /** The fields with equal values. An object has the other flow's name for each. */
+  on: F | F[] | Partial<Record<F, string>>;
   /** By how many seconds the times of the tuples may differ. */
   within?: number;
   /** Instead: the other flow is a table, of which each tuple is joined with the latest row. */
   table?: boolean;
   /** Tuples without a partner come too. */
   left?: boolean;
+  /** Without within and table: rows of both sides come without a partner too. */
+  outer?: boolean;
   /** With within: for how many seconds a late tuple still finds its partners. */
   lateness?: number;
+}
+
+/** A change of a table with the record R. */
+export interface Change<R> {
+  operation: 'insert' | 'update' | 'delete';
+  /** The row before; null for an insert. */
+  old: R | null;
+  /** The row after; null for a delete. */
+  new: R | null;
+  /** Whether a database's snapshot has caused it. */
+  initial: boolean;
 }
 
 /** A step of a pattern; see docs/guides/patterns.md. */
@@ -217,9 +235,11 @@ export interface Flow<R = any, C extends Carried = any> {
   aggregate<const S extends Schema>(schema: S, call: (tuples: R[]) => unknown): Aggregated<R, C, Infer<S>>;
   /**
    * Makes a tuple of each window, whose field top has the n tuples with the largest values of a field, as arrays. Behind an aggregate, these
-   * are the groups of the same window.
+   * are the groups of the same window. Without a window, the result is a table of these rows, with the field rank.
    */
-  top(n: number, options: { by: Field<R> }): Aggregated<R, C, WindowFields<R, {}> & { top: any[][] }>;
+  top(n: number, options: { by: Field<R> }): Top<R, C>;
+  /** Turns a table into events. Those that a database's snapshot causes only come with `initial`. */
+  changes(options?: { initial?: boolean }): Flow<Change<R>, Plain>;
   /** Drops early results. A step that aggregates the results of a window with `early` needs it. */
   finals(): Flow<R, Plain>;
   /** Returns the flow of the tuples that came too late for the last step: the aggregate of a window, a join or a match. Without it, they are lost. */
@@ -257,7 +277,10 @@ export interface Flow<R = any, C extends Carried = any> {
   stateQuery<N extends string>(other: Flow, name: N): Flow<With<R, One<N, any>>, Plain>;
   /** Adds the tuples to the answers of the calls that they come of. */
   return(): Flow<Untyped, Plain>;
-  /** Joins tuples with equal values of some fields. Joined declares the fields of the result, whose names depend on the ids of the spouts. */
+  /**
+   * Joins tuples with equal values of some fields. Joined declares the fields of the result, whose names depend on the ids of the spouts.
+   * Without within and table, the result is a table that follows the changes of both sides.
+   */
   join<Joined extends object = Untyped>(other: Flow, options: JoinOptions<Field<R>>): Flow<Joined, Sided>;
   /** Sends the tuples to a bolt. Returns the flow of what it emits, whose fields Emitted or the bolt's schema declares. */
   to<Emitted extends object = Untyped>(id: string, bolt: (Bolt & Emits<Emitted>) | Foreign, options?: ComponentOptions): Flow<Emitted, Plain>;

@@ -178,6 +178,9 @@ class Harness {
   /** @type {(sink: string, options?: { named?: boolean }) => Promise<any[]>} */
   received = (sink, { named } = {}) => this.#call('received', { component: sink, named });
 
+  /** @type {(component: string) => Promise<any[]>} */
+  table = (component) => this.#call('table', { component });
+
   /** @type {(bolt: string, name: string | null, ...key: unknown[]) => Promise<unknown>} */
   state = async (bolt, name, ...key) => tags.restore(await this.#call('state', { component: bolt, name, key }));
 

@@ -458,6 +458,14 @@ export interface TopologyBuilder {
   bolt(id: string, bolt: Bolt | Foreign, options?: ComponentOptions): BoltDefinition;
   /** Adds a spout, and begins a flow with its tuples. R declares their fields: t.stream<Visit>('visits', spout), or the spout's schema. */
   stream<R extends object = Untyped>(id: string, spout: (Spout & Emits<R>) | Foreign, options?: ComponentOptions): Flow<R, Plain>;
+  /**
+   * Begins a table with the tuples of a new spout or of a flow. Each replaces the row with its key, or deletes that row if its field operation
+   * is 'delete'. docs/guides/tables.md explains tables.
+   */
+  table<R extends object = Untyped>(id: string, spout: (Spout & Emits<R>) | Foreign, options: ComponentOptions & { key: string | string[] }): Flow<R, Plain>;
+  table<R extends object>(flow: Flow<R>, options: { key: (keyof R & string) | (keyof R & string)[] }): Flow<R, Plain>;
+  /** Is sql that also reads flows by their names. Returns the flow of its last statement, which steps can follow if that is a SELECT. */
+  sqlFlow<R extends object = Untyped>(text: string, names?: Record<string, Flow | ((...args: never[]) => unknown)>): Flow<R, Plain>;
   /** Begins a flow with the calls of a function, whose arguments are the fields. docs/guides/functions.md explains functions. */
   drpc<R extends object = Untyped>(name: string, ...fields: (string | string[])[]): Flow<R, Plain>;
   /** Adds standard SQL over the streams of the topology, with the functions that it can call; see docs/guides/sql.md. */

@@ -92,6 +92,8 @@ export interface Harness {
   /** The tuples that a captured sink has got. */
   received(sink: string, options: { named: true }): Promise<Record<string, unknown>[]>;
   received(sink: string, options?: { named?: false }): Promise<unknown[][]>;
+  /** The current rows of a table: those that a sink holds, or those of a named step. */
+  table(component: string): Promise<Record<string, unknown>[]>;
   /** The stored value of a bolt's state, or null. key has the values of the fields by which the bolt is grouped. */
   state(bolt: string, name: string | null, ...key: unknown[]): Promise<unknown>;
   /** When the timers of a key are due, by their names. */

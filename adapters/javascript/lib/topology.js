@@ -56,10 +56,41 @@ class Builder {
    * @param {ComponentOptions} [options]
    */
   stream(id, spout, options) {
+    return this.#begin({ op: 'stream', definition: this.spout(id, spout, options) }, []);
+  }
+
+  /**
+   * Begins a table with the tuples of a new spout, or with those of a flow: table(id, spout, { key }) or table(flow, { key }).
+   * @param {any} source
+   * @param {any[]} rest
+   */
+  table(source, ...rest) {
+    const declares = typeof source === 'string';
+    const { key, ...options } = rest[declares ? 1 : 0] ?? {};
+    if (key === undefined) throw new DefinitionError("t.table needs the fields that identify a row, as in { key: 'id' }");
+    const flow = declares ? this.stream(source, rest[0], options) : source;
+    return this.#begin({ op: 'table', names: [key].flat(), options: { declares } }, [flow]);
+  }
+
+  /**
+   * Is sql that also reads flows by their names. Returns the flow of its last statement.
+   * @param {string} text
+   * @param {Record<string, any>} [names] flows and functions
+   */
+  sqlFlow(text, names = {}) {
     const { Flow } = require('./flow');
+    const flows = Object.keys(names).filter((name) => names[name] instanceof Flow);
+    this.sql(text, Object.fromEntries(Object.entries(names).filter(([name]) => !flows.includes(name))));
+    return this.#begin({ op: 'sql', options: { text, names: flows } }, flows.map((name) => names[name]));
+  }
+
+  /**
+   * @param {import('./flows/flow_steps').Call} call
+   * @param {import('./flow').Flow[]} from
+   */
+  #begin(call, from) {
     const steps = (this.#topology.steps ??= new (require('./flows/flow_steps').Steps)());
-    const first = steps.add({ op: 'stream', definition: this.spout(id, spout, options) }, []);
-    return new Flow({ steps, bolt: this.bolt.bind(this) }, first);
+    return require('./flow').Flow.after({ steps, bolt: this.bolt.bind(this) }, call, from);
   }
 
   /**

@@ -11,7 +11,7 @@ import (
 )
 
 // Fields are the names of what Change.Field returns.
-var Fields = []string{"operation", "table", "timestamp", "old", "unchanged"}
+var Fields = []string{"operation", "table", "timestamp", "old", "unchanged", "snapshot_row"}
 
 // operations are those of package broker, by Debezium's codes. A row of a snapshot is an insert.
 var operations = map[string]string{"c": "insert", "r": "insert", "u": "update", "d": "delete", "t": "truncate"}
@@ -23,6 +23,7 @@ type Change struct {
 	Old       map[string]any // before an update or delete; nil: it was not sent
 	Unchanged []string       // columns whose values were not sent, sorted. Row lacks them
 	source    map[string]any
+	copied    bool // it is a row of a snapshot
 }
 
 // Field returns the value of one of Fields.
@@ -30,6 +31,8 @@ func (c *Change) Field(name string) any {
 	switch name {
 	case "operation":
 		return c.Operation
+	case "snapshot_row":
+		return c.copied
 	case "table":
 		return c.source["table"]
 	case "timestamp":
@@ -59,7 +62,7 @@ func Changes(event any, of *Type, key []string) ([]Change, error) {
 	envelope, _ := event.(map[string]any)
 	code, isEvent := envelope["op"].(string)
 	source, _ := envelope["source"].(map[string]any)
-	c := Change{Operation: operations[code], source: source}
+	c := Change{Operation: operations[code], source: source, copied: code == "r"}
 	switch {
 	case !isEvent:
 		return nil, errors.New("it is no change event of Debezium, because it has no field op: read only the topics of tables, and remove the option envelope if the events are flattened")

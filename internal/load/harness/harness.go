@@ -63,6 +63,7 @@ type Harness struct {
 
 	mu        sync.Mutex // guards all below
 	emitted   map[[2]string][]gstorm.Tuple
+	cleared   map[string][]gstorm.Tuple // the changes of tables that Clear has removed from emitted
 	received  map[string][]gstorm.Tuple
 	errors    []stats.ComponentError
 	returned  int                           // number of errors that steps have returned

@@ -61,6 +61,14 @@ func (h *Harness) converted(tuples []gstorm.Tuple) []gstorm.Tuple {
 func (h *Harness) Clear() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.cleared == nil {
+		h.cleared = map[string][]gstorm.Tuple{}
+	}
+	for at, tuples := range h.emitted {
+		if c := h.topology.Component(at[0]); c != nil && c.Config[gstorm.StreamKind] != nil && at[1] == gstorm.DefaultStream {
+			h.cleared[c.ID] = append(h.cleared[c.ID], tuples...)
+		}
+	}
 	h.emitted, h.received = map[[2]string][]gstorm.Tuple{}, map[string][]gstorm.Tuple{}
 }
 

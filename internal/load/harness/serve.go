@@ -155,6 +155,9 @@ func (s *server) read(r *request) (any, error) {
 	case "received":
 		tuples, err := h.Received(r.Component)
 		return reply{Value: rows(tuples, r.Named), Type: typeOf(tuples)}, err
+	case "table":
+		tuples, err := h.Table(r.Component)
+		return reply{Value: rows(tuples, true), Type: typeOf(tuples)}, err
 	case "state":
 		return h.State(r.Component, r.Name, r.Key)
 	case "timers":

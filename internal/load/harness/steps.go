@@ -30,7 +30,7 @@ func (h *Harness) Send(ctx context.Context, spout, stream string, rows []any) er
 	}
 	emissions := make([]trial.Emission, len(rows))
 	for i, row := range rows {
-		values, err := valuesOf(row, declared.Fields)
+		values, err := valuesOf(asChange(row, declared.Fields), declared.Fields)
 		if err != nil {
 			return usagef("tuple %d for spout %q %v (its fields: %s)", i+1, spout, err, declared.Fields)
 		}

@@ -130,7 +130,7 @@ func (r *revision) visit(from *gstorm.Component, fixed []string) {
 		if r.rows.Window.Deletes {
 			r.checkDeletes(from, s.to, fixed)
 		}
-		key, isKeyed := SinkKey(s.to)
+		key, isKeyed := r.keyOf(s)
 		switch _, seen := r.steps[s.to]; {
 		case isKeyed:
 			r.visitSink(s.to, key, fixed)
@@ -250,7 +250,7 @@ func (g *graph) overwrites(from *gstorm.Component, seen map[string]bool) bool {
 	return slices.ContainsFunc(g.resultsOf(from), func(s subscription) bool {
 		rows, isBuiltin := g.outlines[s.to.ID]
 		passesOn := isStep(s.to) || isBuiltin && !rows.Table && s.to.Implementation.Name != "count"
-		_, isKeyed := SinkKey(s.to)
+		_, isKeyed := g.keyOf(s)
 		return isKeyed || passesOn && g.overwrites(s.to, seen)
 	})
 }

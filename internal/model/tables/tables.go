@@ -159,6 +159,16 @@ func kept(c *gstorm.Component, fields []string) []string {
 	return slices.DeleteFunc(append([]string{}, fields...), func(name string) bool { return !c.Outputs[gstorm.DefaultStream].Fields.Contains(name) })
 }
 
+// keyOf is SinkKey for a consumer that may also be a query.
+func (g *graph) keyOf(s subscription) (key []string, ok bool) {
+	for i, key := range g.outlines[s.to.ID].InputKeys {
+		if key != nil && i < len(s.to.Inputs) && s.to.Inputs[i].From == s.From {
+			return key, true
+		}
+	}
+	return SinkKey(s.to)
+}
+
 // SinkKey returns the fields by which a sink or view replaces rows; ok is false if it only appends.
 func SinkKey(c *gstorm.Component) (key []string, ok bool) {
 	options := c.Implementation.Options

@@ -14,11 +14,14 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/query/changeform"
+	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 	"github.com/gstorm/gstorm/internal/value/packed"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -44,9 +47,6 @@ func ParseViews(option []string) map[string][]string {
 // viewFields are those of the tuples of an operator.ViewWriter.
 var viewFields = []string{"changes", "row"}
 
-// truncatedPartition is the field in which postgres_changes says that a truncate has left other partitions alone.
-const truncatedPartition = "truncated_partition"
-
 // Definitions returns the built-in components that scripts are made of.
 func Definitions() []catalog.Definition {
 	return []catalog.Definition{viewDefinition(), noRowsDefinition(), {
@@ -59,6 +59,7 @@ func Definitions() []catalog.Definition {
 			{Name: ViewsOption, Type: catalog.Texts, Doc: "the views that it reads from other bolts, each as the ids of its columns, a space and its name"},
 			{Name: plan.InlineInputsOption, Type: catalog.Texts, Doc: "with `views`: the component and the stream of each input that it has if it computes these views itself"},
 			{Name: CheckedOption, Type: catalog.Texts, Doc: "columns whose types it checks even if it does not read them, each after the name of its table"},
+			{Name: changeform.Option, Type: catalog.Text, Choices: changeform.Names(), Doc: "for the steps `changes` and `count` of flows: the form in which it emits a result that updates"},
 			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
 		},
 		Streams: []catalog.Stream{
@@ -107,6 +108,10 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 			fields = append(fields, Operation)
 		}
 	}
+	form := changeform.Form(v.Text(changeform.Option))
+	if stage.Call == nil && form != "" {
+		fields = form.Fields(p.Columns)
+	}
 	var atArrival []string
 	if len(views) == 0 && planAtArrival(statements, p) != nil {
 		atArrival = statements
@@ -115,7 +120,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		own, _ := replan(statements) // it has worked above
 		_ = readViews(own, views)
 		checkColumns(own, v.Texts(CheckedOption))
-		q := &query{plan: own, stage: own.Stages[number]}
+		q := &query{plan: own, stage: own.Stages[number], form: form}
 		q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context)
 		q.flow.Observe()
 		if stage.Stateful() {
@@ -123,7 +128,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		}
 		return q
 	}}
-	declareResult(&made.Outline, p, stage)
+	declareResult(&made.Outline, form.Columns(p.Columns), stage)
 	made.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"table", "tuple"}}
 	if made.Keeps = (gstorm.Fields{}); !stage.Stateful() {
 		made.Keeps = nil
@@ -132,13 +137,19 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	} else if stage.ReportsErrors() || stage.Defers {
 		made.Config[gstorm.TopologyTickFreq] = 1
 	}
-	declareRows(&made.Outline, p, stage)
+	if declareRows(&made.Outline, p, stage); form.IsEvents() {
+		made.Rows.Table, made.Rows.Key = false, nil
+	}
 	if roles := stage.LookupRoles(); roles != nil {
 		made.Config[gstorm.Lookups] = roles
 	}
 	var errs []error
 	for i, in := range stage.Inputs[:min(len(inputs), len(stage.Inputs))] {
-		errs = append(errs, catalog.CheckFields("sql", inputFields(in), inputs[i:i+1]))
+		needed := inputFields(in)
+		if in.Table != nil && in.Table.Changes { // without an operation, each tuple replaces a row
+			needed = needed[:len(needed)-1]
+		}
+		errs = append(errs, catalog.CheckFields("sql", needed, inputs[i:i+1]))
 	}
 	return made, errors.Join(errs...)
 }
@@ -189,6 +200,9 @@ type query struct {
 	call     callTuple
 	source   *gstorm.Source // of the last tuple
 	input    int            // its number; -1: it is none of the query's
+
+	form         changeform.Form
+	fromSnapshot bool // the last tuple is a row of a snapshot, or derives from one; only kept for a form with events
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow
@@ -276,6 +290,9 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		}
 		change.Row = append(change.Row, v)
 	}
+	if q.form.IsEvents() {
+		q.noteSnapshot(input, t, change.Row)
+	}
 	if converter := q.typed[input]; converter != nil { // it refuses more than the cast to a column does
 		if err := converter.Values(change.Row); err != nil {
 			return nil, badtuple.Mark(err)
@@ -286,7 +303,7 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		case "delete":
 			change.Sign = -1
 		case "truncate":
-			if partition, _ := t.Value(truncatedPartition); partition != nil { // other sources lack the field
+			if partition, _ := t.Value(rowkind.TruncatedPartition); partition != nil { // other sources lack the field
 				return nil, badtuple.Mark(fmt.Errorf("only the partition %v of %s was truncated, and it is unknown which rows it had, "+
 					"so the query still has them: start with --resnapshot for its table, and use DELETE in future", partition, table.Name.Text))
 			}
@@ -294,6 +311,20 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		}
 	}
 	return q.change[:], nil
+}
+
+// noteSnapshot sets fromSnapshot for a tuple and its row. It removes the mark from the answer of a call.
+func (q *query) noteSnapshot(input int, t *gstorm.Tuple, row value.Row) {
+	if q.stage.Inputs[input].Table == nil {
+		passed, _ := row[1].(string)
+		row[1], q.fromSnapshot = strings.CutPrefix(passed, callrow.SnapshotMark)
+		return
+	}
+	q.fromSnapshot = false
+	if t.Source.Fields.Contains(rowkind.SnapshotRow) {
+		isSnapshot, _ := t.Value(rowkind.SnapshotRow) // the tuple was decoded before
+		q.fromSnapshot = isSnapshot == true
+	}
 }
 
 // clock returns the processing time, or 0 if rows do not depend on it.
@@ -368,6 +399,9 @@ func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 func (q *query) exported(row value.Row, more ...any) []any {
 	if q.stage.Call != nil {
 		q.values = q.exporter.Append(q.values[:0], row[:planner.CallArguments+len(q.stage.Arguments)])
+		if q.fromSnapshot {
+			q.values[planner.CallRow] = fmt.Sprint(callrow.SnapshotMark, q.values[planner.CallRow])
+		}
 		return q.call.of(q.values, q.exporter.Reuse)
 	}
 	q.values = append(q.exporter.Append(q.values[:0], row), more...)

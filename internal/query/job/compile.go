@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -11,10 +12,12 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/query/sample"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // PrintSuffix follows the ID of a query without INSERT in that of the bolt that prints its result.
@@ -40,6 +43,31 @@ type Environment struct {
 	// Stream returns a stream of the topology around the script, or nil if it has none of the name. It is nil for a script that is a whole
 	// topology. Otherwise INSERT INTO can also name a new component, to which bolts can subscribe.
 	Stream func(name string) (*Stream, error)
+	// Origins divide a script that gstorm has written for the steps of a flow, by ascending offsets. They replace At.
+	Origins []Origin
+}
+
+// Origin says where a part of a script comes from.
+type Origin struct {
+	// Offset is where the part begins in the script.
+	Offset int
+	At     gstorm.Position
+	// Step is the operation for which the part was generated; "": the user has written it. Messages do not quote generated text.
+	Step string
+	// ID replaces that of the bolt with the part's result.
+	ID string
+	// Options are added to those of the table that the part declares.
+	Options map[string]any
+}
+
+// originOf returns the origin of an offset; the zero value if the script has none.
+func (c *compiler) originOf(at int) (origin Origin) {
+	for _, o := range c.env.Origins {
+		if o.Offset <= at {
+			origin = o
+		}
+	}
+	return origin
 }
 
 // Stream is an output stream of a component.
@@ -50,6 +78,8 @@ type Stream struct {
 	Types gstorm.Types
 	// Time is the field with the event time; "": there is none.
 	Time string
+	// Key has the fields by which its tuples replace and delete rows; nil: they are events.
+	Key []string
 }
 
 // Job is a compiled script.
@@ -123,6 +153,9 @@ func compile(text string, env Environment, former func(column string) bool) (*co
 
 // problem returns a message about an offset. It has a line and a column unless it is in Environment.Before.
 func (c *compiler) problem(severity gstorm.Severity, at int, message string) gstorm.Problem {
+	if step := c.originOf(at).Step; step != "" {
+		return gstorm.Problem{Severity: severity, At: c.position(at), Message: step + ": " + message}
+	}
 	line := strings.LastIndexByte(c.text[:at], '\n') + 1
 	near := secrets.SQLFrom(c.text, at)
 	where := "at the end"
@@ -167,6 +200,12 @@ func (c *compiler) warn(at int, message, hint string) {
 }
 
 func (c *compiler) position(at int) gstorm.Position {
+	if o := c.originOf(at); c.env.Origins != nil {
+		if o.Step == "" {
+			o.At.Line += strings.Count(c.text[o.Offset:at], "\n")
+		}
+		return o.At
+	}
 	if at < c.begin {
 		return gstorm.Position{File: c.env.At.File}
 	}
@@ -191,6 +230,10 @@ func (c *compiler) statement(s *syntax.Statement) {
 	}
 	var traits planner.Table
 	if s.Table != nil {
+		added := c.originOf(s.At).Options
+		for _, name := range slices.Sorted(maps.Keys(added)) {
+			s.Table.Options = append(s.Table.Options, syntax.Option{Name: syntax.Name{Text: name, At: s.At}, Value: added[name]})
+		}
 		c.inherit(s.Table)
 		traits = c.traits(s.Table)
 	}
@@ -284,7 +327,7 @@ func (c *compiler) unique(id string) string {
 
 // run adds the bolts of a plan, and returns the ID of the last one.
 func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
-	id = c.unique(id)
+	id = c.unique(cmp.Or(c.originOf(s.At).ID, id))
 	first := len(c.Components)
 	statements, calls := c.excerpt(s, p), make([]string, len(p.Stages))
 	reorders, orderKeys := c.reordered(s, p) != nil, p.OrderKeys()
@@ -363,7 +406,7 @@ func (c *compiler) addFunctions() {
 func Updates(c *gstorm.Component) bool {
 	statements, _ := c.Implementation.Options["sql"].([]string)
 	p, err := replan(statements)
-	return c.Implementation.Name == Builtin && err == nil && p.Updating
+	return c.Implementation.Name == Builtin && err == nil && p.Updating && c.Implementation.Options[changeform.Option] == nil
 }
 
 // materialize adds the bolt that keeps a result as a view.
@@ -441,13 +484,18 @@ func (c *compiler) stream(t *planner.Table, name string, at int) (columns []stri
 		return nil
 	}
 	for _, field := range s.Fields {
-		if quoted := syntax.Quote(field); field == s.Time {
+		switch quoted := syntax.Quote(field); {
+		case s.Key != nil && !rowkind.IsColumn(field):
+		case s.Key == nil && field == s.Time:
 			columns = append(columns, quoted+" TIMESTAMP", "WATERMARK FOR "+quoted+" AS "+quoted)
-		} else {
+		default:
 			columns = append(columns, quoted+" "+typed.Text(columnType(typed.Of(s.Types, field))))
 		}
 	}
-	t.Inferred, t.Bounded = false, false
+	if s.Key != nil {
+		columns = append(columns, "PRIMARY KEY ("+syntax.QuoteAll(s.Key)+")")
+	}
+	t.Inferred, t.Bounded, t.Changes = false, false, s.Key != nil
 	c.sources[t] = gstorm.Input{From: s.Component, Stream: s.Name, Grouping: gstorm.Global}
 	return columns
 }

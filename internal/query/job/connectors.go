@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -191,7 +192,7 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	if upserts {
 		builtin, metadata = "kafka", o.readUpserts(t.Table, metadata)
 	} else if t.Changes && !o.hasEnvelope() {
-		for _, name := range []string{Operation, truncatedPartition} {
+		for _, name := range []string{Operation, rowkind.TruncatedPartition} {
 			if !slices.Contains(metadata, name) {
 				metadata = append(metadata, name)
 			}

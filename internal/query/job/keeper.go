@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/late"
+	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -222,6 +223,11 @@ func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64,
 	if k.plan.Shared != "" {
 		k.writer.Updating = k.plan.Updating
 		k.writer.Write(changes, func(values []any, deletes bool) { emit(at, values, deletes) })
+		return
+	}
+	if k.stage.Call == nil && k.form != "" {
+		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot}
+		writer.Write(changes, func(values []any, deletes bool) { emit(at, values, deletes) })
 		return
 	}
 	if k.stage.Call == nil && k.plan.Updating {

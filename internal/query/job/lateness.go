@@ -101,6 +101,13 @@ func declareRows(outline *gstorm.Outline, p *planner.Plan, stage *planner.Stage)
 			outline.Rows.Key = append([]string{}, keyNames(p)...)
 		}
 	}
+	for _, in := range stage.Inputs {
+		var key []string
+		if in.Table != nil && in.Table.Changes {
+			key = keyOf(in.Table.Table)
+		}
+		outline.Rows.InputKeys = append(outline.Rows.InputKeys, key)
+	}
 	if w := outline.Rows.Window; w != nil && w.Most == rowkind.Always {
 		outline.Config[gstorm.TimeLateness] = float64(p.Lateness) / value.Second
 	}

@@ -2,6 +2,7 @@ package job
 
 import (
 	"errors"
+	"maps"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -38,7 +39,8 @@ func withTexts(c *gstorm.Component) *gstorm.Component {
 	for i := range list {
 		texts[i], _ = list[i].(string)
 	}
-	copied.Implementation.Options = map[string]any{"sql": texts}
+	copied.Implementation.Options = maps.Clone(c.Implementation.Options)
+	copied.Implementation.Options["sql"] = texts
 	return &copied
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
@@ -42,7 +43,11 @@ func TraitsOf(c *gstorm.Component) (t Traits) {
 	options := gstorm.Config(c.Implementation.Options)
 	statements, _, _ := options.Strings("sql") // validation reports wrong options
 	number, _, _ := options.Int("stage")
-	return traitsOf(statements, number)
+	t = traitsOf(statements, number)
+	if options[changeform.Option] != nil { // its tuples are no changes by a key
+		t.Updating, t.Key = false, nil
+	}
+	return t
 }
 
 // Traits returns those of a stored version.

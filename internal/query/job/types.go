@@ -25,8 +25,7 @@ func columnType(field value.Type) value.Type {
 }
 
 // declareResult adds the types of a stage's output to its outline. They count as declared if the stage reads a field with a declared type.
-func declareResult(outline *gstorm.Outline, p *planner.Plan, stage *planner.Stage) {
-	columns := p.Columns
+func declareResult(outline *gstorm.Outline, columns []value.Field, stage *planner.Stage) {
 	if stage.Call != nil {
 		columns = argumentsOf(stage)
 	}

@@ -15,9 +15,12 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
+// SnapshotMark begins the text of a row that derives from a snapshot, in a query that needs to know.
+const SnapshotMark = "*"
+
 // read returns nil for a damaged row, which its query reports.
 func read(text string) value.Row {
-	stored, err := base64.StdEncoding.DecodeString(text)
+	stored, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(text, SnapshotMark))
 	if err != nil || len(stored) == 0 {
 		return nil
 	}
@@ -98,5 +101,6 @@ func Convert(text string, from, to []string) (string, error) {
 		converted[i], unused[at] = row[at], ""
 	}
 	converted = append(converted, row[len(unused):]...) // the number and kind of a change
-	return base64.StdEncoding.EncodeToString(value.AppendRow(nil, converted)), nil
+	mark := text[:len(text)-len(strings.TrimPrefix(text, SnapshotMark))]
+	return mark + base64.StdEncoding.EncodeToString(value.AppendRow(nil, converted)), nil
 }

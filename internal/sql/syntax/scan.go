@@ -207,3 +207,12 @@ func quoted(text string, at int) Token {
 
 // Quote returns a name as a script can have it.
 func Quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+
+// QuoteAll returns names as Quote does, separated by commas.
+func QuoteAll(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = Quote(name)
+	}
+	return strings.Join(quoted, ", ")
+}

@@ -16,6 +16,8 @@ type Outline struct {
 	Nets bool
 	// DropsLate says of a bolt without Window that an interval join leaves out late rows.
 	DropsLate bool
+	// InputKeys has for each input the fields by which its rows replace earlier ones; nil, also as an element: they only append.
+	InputKeys [][]string
 	// Window is nil unless the rows derive from windows of event time in this bolt, or from a join with allowed lateness.
 	Window *Window
 }
@@ -67,6 +69,19 @@ const MessageKey = "message key"
 
 // Operation is the field of a change that says whether it is an insert or a delete.
 const Operation = "operation"
+
+// Other fields of a change that are no columns of its row.
+const (
+	// TruncatedPartition names the partition of a truncate that has left others alone.
+	TruncatedPartition = "truncated_partition"
+	// SnapshotRow is true if the change is a part of a snapshot.
+	SnapshotRow = "snapshot_row"
+)
+
+// IsColumn reports whether a field of a change belongs to its row.
+func IsColumn(field string) bool {
+	return field != Operation && field != TruncatedPartition && field != SnapshotRow
+}
 
 // Upstream is Never for a deduplication before windows that take rows for longer than its own period. It has to know a duplicate for as long as these would count it.
 const Upstream Revision = "upstream"

@@ -37,14 +37,23 @@ const ORDERED_KEY = 'gstorm.concurrency.ordered';
 const NO_POINTS = [];
 
 /**
+ * Returns the steps of the bolt that ends with one.
+ * @param {Step} last
+ * @param {Plan[]} planned
+ */
+function stepsOf(last, planned) {
+  const recorded = [last];
+  while (recorded.length < planned.length) recorded.unshift(recorded[0].from[0]);
+  return recorded.map((step, at) => ({ ...step, types: undefined, ...planned[at] }));
+}
+
+/**
  * Returns the bolt that runs some steps of a flow. Each one makes rows of those of the step before.
  * @param {Step} last
  * @param {Plan[]} planned
  */
 function boltOf(last, planned) {
-  const recorded = [last];
-  while (recorded.length < planned.length) recorded.unshift(recorded[0].from[0]);
-  const steps = recorded.map((step, at) => ({ ...step, types: undefined, ...planned[at] }));
+  const steps = stepsOf(last, planned);
   /** @type {Map<object, Stage[]>} */
   const stages = new Map(); // by the prototype of the tuples, which those of a stream have in common
   const stagesFor = (/** @type {Tuple} */ tuple) => {
@@ -371,4 +380,4 @@ function refuseConcatenation(total, row) {
     throw new TypeError('persistentAggregate has joined strings with +: a DECIMAL is a string, so add it with a decimal library, or sum it in SQL');
 }
 
-module.exports = { ORDERED_KEY, boltOf, inArrivalOrder, run };
+module.exports = { ORDERED_KEY, apply, boltOf, inArrivalOrder, run, stagesOf, stepsOf };

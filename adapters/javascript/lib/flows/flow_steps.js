@@ -35,7 +35,7 @@ class Steps {
    * @param {Step[]} from
    */
   add({ names = [], ...call }, from) {
-    const path = call.definition?.id ?? [from[0].path, call.op, ...names].join(' ');
+    const path = call.definition?.id ?? [...from.slice(0, 1).map((step) => step.path), call.op, ...names].join(' ');
     const number = (this.#paths.get(path) ?? 0) + 1;
     this.#paths.set(path, number);
     const step = { ...call, names, from, path, key: `${path} ${number}`, at: position.ofCaller() };

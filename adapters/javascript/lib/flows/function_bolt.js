@@ -2,7 +2,7 @@
 
 const { bolt } = require('../bolt');
 const { EmitError } = require('../errors');
-const { ORDERED_KEY, inArrivalOrder, run } = require('./flow_bolt');
+const { ORDERED_KEY, apply, inArrivalOrder, run, stagesOf, stepsOf } = require('./flow_bolt');
 const { isThenable } = require('../runtime/thenable');
 
 /** @import { BoltContext } from '../index' */
@@ -39,6 +39,25 @@ function functionBolt(called) {
 }
 
 /**
+ * Returns the bolt that runs steps of a flow over a table as a function of SQL; see spec/flows.md.
+ * @param {import('./flow_steps').Step} last
+ * @param {import('./flow_bolt').Plan[]} planned
+ * @param {string[]} fields those of the arguments
+ * @param {number[]} places of the fields that a result has
+ */
+function stepsFunction(last, planned, fields, places) {
+  const steps = stepsOf(last, planned);
+  const stages = stagesOf(steps, fields);
+  const results = (/** @type {unknown[][]} */ rows) => rows.map((row) => places.map((place) => row[place] ?? null));
+  const made = functionBolt((/** @type {unknown[]} */ ...values) => {
+    const rows = apply(stages, [values], undefined, []);
+    return isThenable(rows) ? rows.then(results) : results(rows);
+  });
+  if (made.computing) made.computing.origin = steps.filter((step) => step.call).pop()?.call;
+  return made;
+}
+
+/**
  * Returns the results of a vectorized function for so many rows. Throws an EmitError.
  * @param {any} returned
  * @param {number} rows
@@ -51,4 +70,4 @@ function columnOf(returned, rows) {
   throw new EmitError(`a vectorized function has to return a list with a result for each row: it got ${rows} and returned ${found}`);
 }
 
-module.exports = { VECTORIZED_KEY, columnOf, functionBolt };
+module.exports = { VECTORIZED_KEY, columnOf, functionBolt, stepsFunction };

@@ -16,7 +16,7 @@ from gostorm.topology import Topology
 from gostorm.version import VERSION as __version__
 
 from gostorm.decorators import bolt, spout  # isort: skip  # after the modules of these names
-from gostorm.flow_start import drpc, stream  # isort: skip
+from gostorm.flow_start import drpc, stream, table  # isort: skip
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ __all__ = [
     "JavaBolt", "JavaSpout", "NotAvailableError", "ReliableSpout", "ShellBolt", "ShellSpout", "Spout", "State", "StateError",
     "Stream", "TicklessBatchingBolt", "Topology", "Tuple", "WindowBolt", "Writer", "bolt", "drpc", "query", "spout",
     "stream", "ListState", "MapState", "SetState", "Results", "RunError", "collect", "preload", "results", "source",
-    "sql", "__version__",
+    "sql", "table", "__version__",
 ]
 
 # Names that few topologies need. Their modules are loaded at first use.

@@ -173,20 +173,23 @@ class Flow:
         return self._after("count", [name])
 
     def sum(self, field: str, name: str | None = None) -> Flow:
-        """Adds up the values of a field in each window and group. name: that of the sum; default: the field's."""
+        """Adds up the values of a field in each window and group. name: that of the sum; default: the field's. Without
+        a window, the result is a table."""
         return self._after("sum", [name or field], field=field)
 
     def aggregate(self, function: Callable[..., Any] | None = None, *fields: str | Typed, **aggregates: Any) -> Flow:
         """Aggregates each window and group: aggregate(ms="mean(ms)", urls="top(url, 3)") with the aggregates of the built-in
         window, or aggregate(function, "field") with a function that gets the list of the tuples and returns what that of map
-        returns. With a function, fields have types as in map."""
+        returns. With a function, fields have types as in map. Without a window, the aggregates are those of SQL, and the
+        result is a table."""
         if function is None:
             return self._after("aggregate", list(aggregates), aggregates=list(aggregates.values()))
         return self._code("aggregate", function, fields, aggregates)
 
     def top(self, n: int, by: str) -> Flow:
         """Makes a tuple of each window, whose field `top` has the n tuples with the largest values of a field, as lists.
-        Behind an aggregate, these are the groups of the same window."""
+        Behind an aggregate, these are the groups of the same window. Without a window, the result is a table of these rows,
+        with the field `rank`."""
         return self._after("top", [by], n=n)
 
     def persistent_aggregate(self, function: Callable[..., Any], name: str | Typed | None = None, *,
@@ -213,13 +216,23 @@ class Flow:
         """Adds the tuples to the answers of the calls that they come of. See drpc."""
         return self._after("return")
 
-    def join(self, other: Flow, on: str | list[str], within: Duration | None = None, table: bool = False,
-             left: bool = False, *, lateness: Duration | None = None) -> Flow:
-        """Joins tuples with equal values of the fields `on`. within: by how many seconds their times may differ. table: instead,
-        whether the other flow is a table, of which each tuple is joined with the latest row. left: whether tuples without a
-        partner come too. lateness: for how many seconds a late tuple still finds its partners."""
+    def join(self, other: Flow, on: str | list[str] | dict[str, str], within: Duration | None = None, table: bool = False,
+             left: bool = False, *, outer: bool = False, lateness: Duration | None = None) -> Flow:
+        """Joins tuples with equal values of the fields `on`, which is a dict if the other flow has other names for them. within:
+        by how many seconds their times may differ. table: instead, whether the other flow is a table, of which each tuple is
+        joined with the latest row. Without both, the result is a table that follows the changes of both sides. left: whether
+        tuples without a partner come too. outer: whether those of both sides do. lateness: for how many seconds a late tuple
+        still finds its partners."""
         keys = [on] if isinstance(on, str) else list(on)
-        return self._after("join", keys, [other], within=within, table=bool(table), left=bool(left), lateness=lateness)
+        more: dict[str, Any] = {"outer": True} if outer else {}
+        if isinstance(on, dict):
+            more["right"] = list(on.values())
+        return self._after("join", keys, [other], within=within, table=bool(table), left=bool(left), lateness=lateness, **more)
+
+    def changes(self, *, initial: bool = False) -> Flow:
+        """Turns a table into events with the fields operation, old, new and initial. initial: whether those come that a
+        database's snapshot causes."""
+        return self._after("changes", initial=bool(initial))
 
     def to(self, component: type[Component] | Spec) -> Flow:
         """Sends the tuples to a bolt: its class, or what its spec() returns, also Builtin.spec(...). Returns the flow of what it
@@ -249,6 +262,15 @@ class Flow:
 
 def begin(source: type[Component] | Spec) -> Flow:
     return Flow(Step("stream", [], spec=spec_of(source)))
+
+
+def begin_table(source: type[Component] | Spec | Flow, key: str | list[str]) -> Flow:
+    flow = source if isinstance(source, Flow) else begin(source)
+    return flow._after("table", [key] if isinstance(key, str) else key, declares=flow is not source)
+
+
+def begin_query(text: str, flows: dict[str, Flow]) -> Flow:
+    return Flow(Step("sql", [flow._step for flow in flows.values()], options={"text": text, "names": list(flows)}))
 
 
 def spec_of(component: Any) -> Spec:

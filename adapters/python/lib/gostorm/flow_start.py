@@ -15,6 +15,14 @@ def stream(source: type[Component] | Spec) -> Flow:
     return begin(source)
 
 
+def table(source: type[Component] | Spec | Flow, *, key: str | list[str]) -> Flow:
+    """Begins a table with the tuples of a spout or a flow. Each replaces the row with its key, or deletes that row if its field
+    operation is "delete". docs/guides/tables.md explains tables."""
+    from gostorm.flow import begin_table
+
+    return begin_table(source, key)
+
+
 def drpc(function: str, *fields: str) -> Flow:
     """Begins a flow with the calls of a function, whose arguments are the fields: drpc("seen", "user"). docs/guides/functions.md
     explains functions."""

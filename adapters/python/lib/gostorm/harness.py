@@ -147,6 +147,11 @@ class Harness:
         __tracebackhide__ = True
         return list(self._call("received", component=sink, named=named))
 
+    def table(self, component: str) -> list[dict[str, Any]]:
+        """Returns the current rows of a table: those that a sink holds, or those of a named step."""
+        __tracebackhide__ = True
+        return list(self._call("table", component=component))
+
     def state(self, bolt: str, name: str | None, *key: Any) -> Any:
         """Returns the stored value of a bolt's state, or None. key: the values of the fields by which the bolt is grouped."""
         value = self._call("state", component=bolt, name=name, key=key)

@@ -7,6 +7,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
+    from gostorm.flow import Flow
+
 # The queries that no topology has yet. The next one that is declared gets them.
 _waiting: list[dict[str, Any]] = []
 
@@ -15,14 +17,20 @@ _waiting: list[dict[str, Any]] = []
 functions: dict[str, Callable[..., Any]] = {}
 
 
-def sql(text: str, /, **callables: Callable[..., Any]) -> None:
+def sql(text: str, /, **names: Callable[..., Any] | Flow) -> Flow:
     """Adds standard SQL to the topology in whose class it is called. It reads the topology's streams as tables, and can call the
-    functions that are passed by name. Bolts subscribe to a result by the name after INSERT INTO. See docs/guides/sql.md."""
+    functions that are passed by name. Bolts subscribe to a result by the name after INSERT INTO. See docs/guides/sql.md.
+    Flows are passed by name too, and are read as tables. Returns the flow of the last statement, which steps can follow if that
+    is a SELECT."""
+    from gostorm.flow import Flow, begin_query
+
+    callables = {name: given for name, given in names.items() if not isinstance(given, Flow)}
     for name, function in callables.items():
         if not callable(function) or functions.setdefault(name, function) is not function:
             raise TypeError(f"{name} has to be a function, and the same one in all calls of sql.  Given: {function!r}")
     query(text)
     _waiting[-1]["functions"] = list(callables)
+    return begin_query(text, {name: given for name, given in names.items() if isinstance(given, Flow)})
 
 
 def query(text: str) -> None:

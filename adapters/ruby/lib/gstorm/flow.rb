@@ -23,15 +23,18 @@ module Gstorm
       %i[collect] => "map(:a) { |t| ... }",
       %i[filter_map] => "flat_map(:a) { |t| ... }, whose block can return nil",
       %i[uniq distinct] => "dedupe",
-      %i[reduce inject each_with_object] => "aggregate after a window, or persistent_aggregate",
+      %i[reduce inject each_with_object] => "aggregate or persistent_aggregate",
       %i[tally] => "group_by(:a).count",
       %i[size length] => "count",
-      %i[min max min_by max_by sort sort_by] => "top or aggregate after a window",
+      %i[min max min_by max_by sort sort_by] => "top or aggregate",
       %i[each_slice each_cons] => "count_window",
       %i[take first limit drop take_while drop_while] => "select, or a bolt that counts its tuples",
       %i[partition] => "select and reject on the same flow"
     }.freeze
     private_constant :INSTEAD
+
+    # Returns the last step of a flow, for the steps that a topology records.
+    def self.step_of(flow) = flow.__send__(:step)
 
     # topology: its class. step: the last one.
     def initialize(topology, step)
@@ -152,11 +155,12 @@ module Gstorm
     # Counts the tuples of each window and group. Without a window, emits each new count of a group.
     def count(name = :count) = after(:count, [name])
 
-    # Adds up the values of a field in each window and group. name: that of the sum.
+    # Adds up the values of a field in each window and group. name: that of the sum. Without a window, the result is a table.
     def sum(field, name = field) = after(:sum, [name], { field: field })
 
     # Aggregates each window and group: aggregate(ms: "mean(ms)", urls: "top(url, 3)") with the aggregates of the built-in window, or
     # aggregate(:longest) { |tuples| ... } with a block that returns what that of map returns. With a block, keywords are fields with types.
+    # Without a window, the aggregates are those of SQL, and the result is a table.
     def aggregate(*fields, **aggregates, &block)
       return code(:aggregate, [*fields, aggregates], block) if aggregates.any? && aggregates.values.all? { |type| block ? Fields.type?(type) : type.is_a?(Module) }
       raise DefinitionError, "aggregate takes a block or named aggregates, not both: use a step for each" if block && aggregates.any?
@@ -166,7 +170,7 @@ module Gstorm
     end
 
     # Makes a tuple of each window, whose field top has the number of tuples with the largest values of a field, as Arrays. Behind an
-    # aggregate, these are the groups of the same window.
+    # aggregate, these are the groups of the same window. Without a window, the result is a table of these rows, with the field rank.
     def top(number, by:) = after(:top, [by], { n: number })
 
     # Keeps a value for each group, as a state of gstorm, and emits each new value. The block gets the value, nil at first, and the tuple,
@@ -189,12 +193,17 @@ module Gstorm
     # Adds the tuples to the answers of the calls that they come of. See Topology.drpc.
     def return = after(:return)
 
-    # Joins tuples with equal values of the fields `on`. within: by how many seconds their times may differ. table: instead, whether the
-    # other flow is a table, of which each tuple is joined with the latest row. left: whether tuples without a partner come too.
-    # lateness: for how many seconds a late tuple still finds its partners.
-    def join(other, on:, within: nil, table: false, left: false, lateness: nil)
-      after(:join, [on], { within: within, table: (true if table), left: (true if left), lateness: lateness }, others: [other])
+    # Joins tuples with equal values of the fields `on`, which is a Hash if the other flow has other names for them. within: by how many
+    # seconds their times may differ. table: instead, whether the other flow is a table, of which each tuple is joined with the latest row.
+    # Without both, the result is a table that follows the changes of both sides. left: whether tuples without a partner come too.
+    # outer: whether those of both sides do. lateness: for how many seconds a late tuple still finds its partners.
+    def join(other, on:, within: nil, table: false, left: false, outer: false, lateness: nil)
+      options = { within: within, table: (true if table), left: (true if left), outer: (true if outer), lateness: lateness }
+      after(:join, on.is_a?(Hash) ? on.keys : [on], options.merge(right: (on.values if on.is_a?(Hash))), others: [other])
     end
+
+    # Turns a table into events with the fields operation, old, new and initial. initial: whether those come that a database's snapshot causes.
+    def changes(initial: false) = after(:changes, [], { initial: initial ? true : false })
 
     # Sends the tuples to a bolt: to Report, parallelism: 2; to Builtin["log"]. Options and block are those of bolt. Returns the flow of
     # what it emits.

@@ -48,9 +48,17 @@ module Gstorm
 
       # Begins a flow with the tuples of a spout: stream(Tweets, parallelism: 2). Options and block are those of spout. See Flow.
       def stream(spout, **options, &block)
-        require "gstorm/flow"
-        @flow_steps ||= FlowSteps.new
-        Flow.new(self, @flow_steps.add(:stream, [], [], {}, definition: flow_component(:spout, spout, options, &block)))
+        step = recorded_steps.add(:stream, [], [], {}, definition: flow_component(:spout, spout, options, &block))
+        Flow.new(self, step)
+      end
+
+      # Begins a table with the tuples of a spout or a flow. Each replaces the row with its key, or deletes that row if its field operation
+      # is "delete". Options and block are those of spout. docs/guides/tables.md explains tables.
+      def table(source, key:, **options, &block)
+        steps = recorded_steps
+        declares = !source.is_a?(Flow)
+        source = stream(source, **options, &block) if declares
+        Flow.new(self, steps.add(:table, [Flow.step_of(source)], [key], { declares: declares }))
       end
 
       # Returns the definition of a flow's spout or bolt, which the topology may have already. The second Save has the id save_2.
@@ -92,13 +100,16 @@ module Gstorm
 
       # Adds standard SQL. It reads the topology's streams as tables, and can call the functions that are passed by name:
       # sql "INSERT INTO risky SELECT id FROM orders WHERE score(note) > 3", score: ->(note) { note.size }
-      # Bolts subscribe to a result by the name after INSERT INTO. See docs/guides/sql.md.
-      def sql(text, **functions)
+      # Bolts subscribe to a result by the name after INSERT INTO. See docs/guides/sql.md. Flows are passed by name too, and are read as
+      # tables. Returns the flow of the last statement, which steps can follow if that is a SELECT.
+      def sql(text, **names)
         require "gstorm/describe/sql_functions"
+        steps = recorded_steps
+        flows, functions = names.partition { |_, given| given.is_a?(Flow) }.map(&:to_h)
         functions.each { |name, function| SqlFunctions.add(name, function) }
         query(text)
         queries.last["functions"] = functions.keys.map(&:to_s)
-        nil
+        Flow.new(self, steps.add(:sql, flows.values.map { |flow| Flow.step_of(flow) }, [], { text: text.to_str, names: flows.keys }))
       end
 
       # Sets the topology's name and configuration. The block gets the environment, :local or :cluster. It is evaluated
@@ -136,6 +147,11 @@ module Gstorm
       Blockless.guard(self, %i[drpc query sql])
 
       private
+
+      def recorded_steps
+        require "gstorm/flow"
+        @flow_steps ||= FlowSteps.new
+      end
 
       def register
         TopologyRegistry.choose(self)

@@ -94,6 +94,10 @@ class TopologyFile:
 
         planned = json.loads(plan)
         for step in chosen.steps if chosen else ():
+            if step.key == planned["last"] and "arguments" in planned:
+                from gostorm.flows.steps_function import function_of
+
+                return function_of(step, planned, name)
             if step.key == planned["last"]:
                 return bolt_of(step, planned["steps"], name)
         raise ProblemsError(Problem(

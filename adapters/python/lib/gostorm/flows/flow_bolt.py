@@ -93,14 +93,20 @@ def _is_concurrent(config: dict[str, Any]) -> bool:
     return bool(config.get(CONCURRENCY_CONFIG, 1) != 1)
 
 
-def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:
-    """Returns the bolt that ends with a step. planned: what gstorm says about each of its steps. name: its id."""
+def steps_of(last: Step, planned: list[dict[str, Any]]) -> list[Step]:
+    """Returns the steps of the bolt that ends with one. planned: what gstorm says about each."""
     steps = [last]
     while len(steps) < len(planned):
         steps.insert(0, steps[0].inputs[0])
     for step, plan in zip(steps, planned):
         step.fields = plan["emits"]
         step.planned_types = plan.get("types") or {}
+    return steps
+
+
+def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:
+    """Returns the bolt that ends with a step. planned: what gstorm says about each of its steps. name: its id."""
+    steps = steps_of(last, planned)
     base = PersistentBolt if steps[0].kind == "persistent_aggregate" else FlowBolt
     attributes: dict[str, Any] = {"gostorm_steps": steps, "outputs": last.fields,
                                   "_gostorm_tags": bool(planned[-1].get("tags")),

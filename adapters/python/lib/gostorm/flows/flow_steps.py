@@ -48,7 +48,8 @@ class Step:
 
     def origin(self) -> Step:
         """Returns the step that makes the tuples, before any grouping or window."""
-        return self.inputs[0].origin() if self.kind in ("group_by", "shuffle", "global", "broadcast", "window") else self
+        keeps_rows = self.kind in ("group_by", "shuffle", "global", "broadcast", "window") or self.options.get("declares")
+        return self.inputs[0].origin() if keeps_rows else self
 
     def handler(self) -> Handler:
         """Returns the handler for the function."""
@@ -122,7 +123,8 @@ def complete(topology: type[Topology]) -> None:
     for step in steps:
         if step.owner is None:
             step.owner = topology
-            step.path = _name(topology, step) if step.spec else " ".join(map(str, [step.inputs[0].path, step.kind, *step.names]))
+            calls = [*(before.path for before in step.inputs[:1]), step.kind, *step.names]
+            step.path = _name(topology, step) if step.spec else " ".join(map(str, calls))
             paths[step.path] = paths.get(step.path, 0) + 1
             step.key = f"{step.path} {paths[step.path]} in {topology.__name__} {len(topology.__mro__)}"
     topology.gostorm_steps = steps

@@ -38,7 +38,9 @@ module Gstorm
       require "gstorm/flows/flow_bolt"
       plan = JSON.parse(plan)
       last = declared&.flow_steps&.[](plan["last"]) or raise ProblemsError, unknown_step(name)
-      BoltDefinition.new(FlowBolt.of(last, plan["steps"]), nil, name, 1, at: last.at)
+      bolt = FlowBolt.of(last, plan["steps"])
+      require "gstorm/flows/steps_function" if plan["arguments"]
+      BoltDefinition.new(plan["arguments"] ? StepsFunction.of(bolt, plan) : bolt, nil, name, 1, at: last.at)
     end
 
     # Called by Launch. Nothing after the submission is run.

@@ -48,6 +48,9 @@ module Gstorm
       on_receive(tuple)
     end
 
+    # Defines on_receive for tuples with these fields, in a bolt that no task runs.
+    def gstorm_compile(fields, log) = define(FlowCode.new(self.class.steps, fields, log, []))
+
     # The block that makes the results.
     def gstorm_origin = self.class.steps.filter_map(&:block).last
 

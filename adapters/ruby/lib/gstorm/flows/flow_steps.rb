@@ -25,7 +25,7 @@ module Gstorm
         @definition = definition
         @block = block
         @at = Position.of_caller
-        @path = definition ? definition.id : [from[0].path, op, *@names].join(" ")
+        @path = definition ? definition.id : [*from[0]&.path, op, *@names].join(" ")
       end
     end
 

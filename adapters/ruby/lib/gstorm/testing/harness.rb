@@ -55,6 +55,9 @@ module Gstorm
       # The tuples that a captured sink has got, in the form of emitted.
       def received(sink, named: false) = call("received", component: sink, named: named)
 
+      # The current rows of a table, as Hashes: those that a sink holds, or those of a named step.
+      def table(component) = call("table", component: component)
+
       # The stored value of a bolt's state, or nil. key: the values of the fields by which the bolt is grouped.
       def state(bolt, name, *key) = Tags.restore(call("state", component: bolt, name: name, key: key))
 

@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/types/named_row"
 require "gstorm/types/nested"
 require "gstorm/types/times"
 
@@ -9,7 +10,10 @@ module Gstorm
     module_function
 
     # Returns a lambda for the values of a type that are not nil, or nil if JSON gives the right ones. type: see Nested.converter.
-    def of(type) = Nested.converter(type) { |text| scalar(text) }
+    def of(type)
+      decode = Nested.converter(type) { |text| scalar(text) }
+      type.is_a?(Hash) && type["row"] ? NamedRow.decoder(type["row"], decode) : decode
+    end
 
     def scalar(type)
       case type[/\A\w+/]

@@ -1,0 +1,41 @@
+# frozen_string_literal: true
+
+require "gstorm/flows/function_bolt"
+require "gstorm/types/stream_types"
+
+module Gstorm
+  # Runs steps of a flow over a table as a function of SQL; see spec/flows.md.
+  class StepsFunction < FunctionBolt
+    class << self
+      attr_accessor :flow_bolt, :plan
+
+      # Returns the class of the bolt for a class of FlowBolt, and what gstorm says about the call.
+      def of(flow_bolt, plan)
+        super(flow_bolt.name, nil).tap do |made|
+          made.flow_bolt = flow_bolt
+          made.plan = plan
+        end
+      end
+    end
+
+    def gstorm_origin = @steps.gstorm_origin
+
+    private
+
+    def on_init
+      super
+      fields, places = self.class.plan.values_at("arguments", "results")
+      @steps = self.class.flow_bolt.allocate
+      @steps.gstorm_compile(fields, log)
+      @function = function(Tuple.of(fields).from(self.class.flow_bolt.steps[0].source, Outputs::DEFAULT, nil), places)
+    end
+
+    def function(tuples, places)
+      has_one_field = self.class.flow_bolt.steps.last.fields.size == 1
+      lambda do |*values|
+        rows = @steps.on_receive(tuples.make(0, values)) or next []
+        rows.map { |row| (has_one_field ? [row] : row).values_at(*places).map { |value| WireValues.plain?(value) ? value : StreamTypes.exact(value) } }
+      end
+    end
+  end
+end

@@ -1,0 +1,138 @@
+package flowsql
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
+
+// The fused steps with the user's code are one function. It gets all fields of a row, and returns a list with a list for each resulting
+// row. These have only the fields that the steps make, so the query knows that the others are unchanged.
+
+// callPlan is the value of gstorm.CallSteps.
+type callPlan struct {
+	Last      string        `json:"last"`
+	Steps     []plannedStep `json:"steps"`
+	Arguments gstorm.Fields `json:"arguments"`
+	Results   []int         `json:"results"` // the places of the made fields among those of the last step
+}
+
+type plannedStep struct {
+	Key    string         `json:"key"`
+	Source string         `json:"source"`
+	Emits  gstorm.Fields  `json:"emits"`
+	Types  map[string]any `json:"types,omitempty"`
+}
+
+// column is a field between two steps.
+type column struct {
+	value.Field
+	isMade bool
+}
+
+func namesOf(columns []column) (names gstorm.Fields) {
+	for _, c := range columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// call translates the function that ends with a step.
+func (c *script) call(last int) *relation {
+	chain := []*gstorm.TableStep{&c.steps[last]}
+	for c.steps[chain[0].From[0]].Function == chain[0].Function {
+		chain = slices.Insert(chain, 0, &c.steps[chain[0].From[0]])
+	}
+	s, in := &c.steps[last], c.relation(chain[0].From[0])
+	var columns []column
+	var arguments []string
+	for _, field := range in.columns {
+		argument := syntax.Quote(field.Name)
+		if wanted := chain[0].Reads[field.Name]; wanted != "" && typed.IsAny(field.Type) {
+			argument = fmt.Sprintf("CAST(%s AS %s)", argument, wanted)
+		}
+		columns, arguments = append(columns, column{Field: field}), append(arguments, argument)
+	}
+	p := callPlan{Last: s.Key, Arguments: in.fields(), Results: []int{}}
+	for _, step := range chain {
+		var types gstorm.Types
+		columns, types = after(step, columns)
+		p.Steps = append(p.Steps, plannedStep{step.Key, step.Source, namesOf(columns), typed.Trees(types)})
+	}
+	row, rows := hidden+"[1]", ""
+	expands := slices.ContainsFunc(chain, func(step *gstorm.TableStep) bool { return step.Op == "flat_map" })
+	if expands {
+		row, rows = "made.`row`", ", UNNEST("+hidden+") AS made (`row`)"
+	}
+	items := make([]string, len(columns))
+	for place, column := range columns {
+		if items[place] = syntax.Quote(column.Name); column.isMade {
+			p.Results = append(p.Results, place)
+			items[place] = fmt.Sprintf("CAST(%s[%d] AS %s) AS %s", row, len(p.Results), typed.Text(column.Type), items[place])
+		}
+	}
+	text, _ := json.Marshal(p) // it has only strings and numbers
+	c.functions[s.Function] = s.Config.Merge(gstorm.Config{gstorm.CallSteps: string(text)})
+	c.env.Functions = append(c.env.Functions, s.Function)
+	c.generate(chain[0], "CREATE FUNCTION %s AS '%s'", syntax.Quote(s.Function), s.Function)
+	r := c.view(s, "SELECT %s FROM (SELECT *, %s(%s) AS %s FROM %s)%s WHERE %s IS NOT NULL",
+		strings.Join(items, ", "), s.Function, strings.Join(arguments, ", "), hidden, in.name, rows, row)
+	if expands {
+		return r
+	}
+	return withKeyOf(in, r)
+}
+
+// after returns the columns after a step, and the types into which its library converts the results.
+func after(s *gstorm.TableStep, before []column) (columns []column, types gstorm.Types) {
+	fields := namesOf(before)
+	if s.Takes != nil {
+		needIn(s, fields, s.Takes.Fields)
+	}
+	switch s.Op {
+	case "filter", "peek":
+		return before, nil
+	case "project":
+		needIn(s, fields, s.Fields)
+		for _, name := range s.Fields {
+			columns = append(columns, before[fields.Index(name)])
+		}
+		return columns, nil
+	case "each":
+		columns = slices.Clone(before)
+	}
+	types = gstorm.Types{}
+	maps.Copy(types, s.Types)
+	for _, name := range s.Fields {
+		if place := fields.Index(name); place >= 0 && types[name] == "" && needsType(before[place].Type) {
+			types[name] = typed.Text(before[place].Type.Loose())
+		}
+		columns = append(columns, column{value.Field{Name: name, Type: parseType(s, name, types[name])}, true})
+	}
+	unique(s, namesOf(columns), "map makes rows with other fields")
+	return columns, types
+}
+
+// needsType reports whether values of a type would come back from a function as something else.
+func needsType(t value.Type) bool {
+	return !typed.IsAny(t) && (t.Binary || !slices.Contains([]value.Kind{value.Boolean, value.Integer, value.Double, value.Text}, t.Kind))
+}
+
+func parseType(s *gstorm.TableStep, field, text string) value.Type {
+	if text == "" {
+		return value.Type{}
+	}
+	t, err := typed.Parse(text)
+	if mistake, is := errors.AsType[*syntax.Error](err); is {
+		fail(s, "%s: field %s is declared as %q: %s", s.Op, field, text, mistake.Message)
+	}
+	return t
+}

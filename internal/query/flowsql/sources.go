@@ -1,0 +1,117 @@
+package flowsql
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+	"github.com/gstorm/gstorm/internal/value/trait"
+)
+
+// DeclaredKey returns the key of a component that a flow has declared as a table; nil: it is none.
+func DeclaredKey(t *gstorm.Topology, id string) []string {
+	for _, s := range t.Tables {
+		if s.Op == "table" && s.Options["declares"] == true && t.Tables[s.From[0]].Component == id {
+			return s.Fields
+		}
+	}
+	return nil
+}
+
+// PrepareSources gives each built-in spout that is read as a table the options by which it emits all rows, and all their changes.
+// It is called before Compile.
+func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) {
+	t.Tables = slices.Clone(t.Tables)
+	for _, s := range t.Tables {
+		if s.Op != "table" {
+			continue
+		}
+		stream := &t.Tables[s.From[0]]
+		c := t.Component(stream.Component)
+		if c == nil || c.Kind != gstorm.SpoutKind || c.Implementation.Type != gstorm.BuiltinImplementation {
+			continue
+		}
+		options := merged(c.Implementation.Options, nil)
+		if c.Implementation.Options = options; c.Implementation.Name == "kafka" {
+			setDefault(options, "start", "earliest")
+		}
+		switch {
+		case options["envelope"] != nil:
+			addNames(options, "change_fields", rowkind.Operation, rowkind.SnapshotRow)
+		case trait.OfSpout(c.Implementation.Name).Has(trait.Captures):
+			setDefault(options, "start", "first") // a table has the rows that were there before, too
+			addNames(options, "metadata", rowkind.Operation, rowkind.TruncatedPartition, rowkind.SnapshotRow)
+		case c.Implementation.Name == "kafka" && (len(s.Fields) == 1 || options["key_format"] == "json"):
+			stream.Component = readTombstones(t, c, s.Fields, builtins)
+			continue
+		default:
+			continue
+		}
+		setDefault(options, "primary_key", []string(s.Fields))
+		c.Config = gstorm.Config{gstorm.TimeOptional: true}.Merge(c.Config) // a delete has only its key
+	}
+}
+
+func setDefault(options map[string]any, name string, value any) {
+	if options[name] == nil {
+		options[name] = value
+	}
+}
+
+// addNames adds names to an option that is a list, unless it has them.
+func addNames(options map[string]any, option string, names ...string) {
+	all := slices.Clone(plan.Names(options[option]))
+	for _, name := range names {
+		if !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	options[option] = all
+}
+
+// readTombstones adds a bolt that makes changes of the messages of a spout kafka, and returns its ID. A tombstone deletes the row with its key.
+func readTombstones(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fields, builtins gstorm.Builtins) string {
+	id, alone := spout.ID+".upserts", gstorm.Topology{Components: []gstorm.Component{*spout}}
+	if t.Component(id) != nil {
+		return id
+	}
+	alone.SettleBuiltins(builtins) // validation reports its mistakes
+	stream := alone.Components[0].Outputs[gstorm.DefaultStream]
+	options := spout.Implementation.Options
+	if !containsAll(stream.Fields, key) || stream.Fields.Contains(rowkind.Operation) {
+		return spout.ID
+	}
+	addNames(options, "metadata", "key", "tombstone")
+	spout.Config = gstorm.Config{gstorm.TimeOptional: true}.Merge(spout.Config)
+	types := typed.InOption(options[gstorm.TypesOption])
+	var columns, items []string
+	for _, field := range stream.Fields {
+		item, kind := syntax.Quote(field), cmp.Or(types[field], "ANY")
+		if field != "key" && field != "tombstone" {
+			columns = append(columns, item+" "+kind)
+		}
+		if ofMessage := "m.`key`"; key.Contains(field) {
+			if options["key_format"] == "json" {
+				ofMessage += "." + item
+			}
+			item = fmt.Sprintf("CASE WHEN tombstone THEN CAST(%s AS %s) ELSE %s END AS %[3]s", ofMessage, kind, item)
+		}
+		items = append(items, item)
+	}
+	statements := []string{
+		"CREATE TABLE m (" + strings.Join(append(columns, "`key` ANY", "tombstone BOOLEAN"), ", ") + ")",
+		"SELECT " + strings.Join(items, ", ") + ", CASE WHEN tombstone THEN 'delete' ELSE 'update' END AS operation FROM m",
+	}
+	t.Components = append(t.Components, gstorm.Component{
+		ID: id, Kind: gstorm.BoltKind, Parallelism: 1, At: spout.At, Inputs: []gstorm.Input{inOrder(spout.ID, nil)},
+		Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: job.Builtin, Options: map[string]any{"sql": statements}},
+	})
+	return id
+}

@@ -1,0 +1,222 @@
+package flowsql
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
+)
+
+// rankField is the field that top adds.
+const rankField = "rank"
+
+// hidden is the name of a column that only exists inside the view of a step.
+const hidden = "`step value`"
+
+// relation returns the result of a step, and adds its statements at the first call.
+func (c *script) relation(index int) *relation {
+	if c.relations[index] == nil {
+		c.relations[index] = c.translate(index)
+	}
+	return c.relations[index]
+}
+
+func (c *script) translate(index int) *relation {
+	s := &c.steps[index]
+	switch {
+	case s.Function != "":
+		return c.call(index)
+	case s.Op == "stream":
+		return c.read(s, s, nil)
+	case s.Op == "table":
+		return c.table(s)
+	case s.Op == "sql":
+		return c.selection(s)
+	case s.Op == "merge":
+		return c.merge(s)
+	}
+	in := c.relation(s.From[0])
+	switch s.Op {
+	case "project":
+		need(s, in, s.Fields...)
+		return withKeyOf(in, c.view(s, "SELECT %s FROM %s", syntax.QuoteAll(s.Fields), in.name))
+	case "finals":
+		return withKeyOf(in, c.view(s, "SELECT * FROM %s WHERE `final`", in.name))
+	case "rename":
+		return c.rename(s, in)
+	case "join":
+		return c.join(s, in, c.relation(s.From[1]))
+	case "top":
+		return c.top(s, in)
+	}
+	return c.aggregate(s, in)
+}
+
+// withKeyOf returns the result of a step that makes at most one row of each. A field that keeps its name counts as the same.
+func withKeyOf(in, result *relation) *relation {
+	if result.key == nil && in.key != nil && result.hasAll(in.key) {
+		result.key = in.key
+	}
+	return result
+}
+
+// streamName returns the name by which SQL finds what a step stream reads.
+func streamName(s *gstorm.TableStep) string {
+	if s.Stream == gstorm.DefaultStream {
+		return s.Component
+	}
+	return s.Component + "." + s.Stream
+}
+
+// read returns a stream for the step s: as a table by a key, or as events if that is nil.
+func (c *script) read(s, stream *gstorm.TableStep, key []string) *relation {
+	c.keys[streamName(stream)] = key
+	return c.describe(s, streamName(stream))
+}
+
+// table keeps the latest row of each key.
+func (c *script) table(s *gstorm.TableStep) *relation {
+	if stream := &c.steps[s.From[0]]; stream.Op == "stream" && c.isOnlyReadAs(stream, s.Fields) {
+		need(s, c.read(s, stream, nil), s.Fields...)
+		return c.read(s, stream, s.Fields)
+	}
+	in := c.relation(s.From[0])
+	if in.updating {
+		fail(s, "table takes events, and this flow is a table already: leave the step out, or use top to keep one row of each key")
+	}
+	need(s, in, s.Fields...)
+	columns, condition := in.fields(), ""
+	if columns.Contains(rowkind.Operation) && !s.Fields.Contains(rowkind.Operation) {
+		columns = slices.DeleteFunc(columns, func(name string) bool { return !rowkind.IsColumn(name) })
+		condition = " AND `operation` IS DISTINCT FROM 'delete'"
+	}
+	return c.view(s, "SELECT %s FROM (SELECT *, ROW_NUMBER() OVER (%s ORDER BY PROCTIME() DESC) AS %s FROM %s) WHERE %[3]s = 1%[5]s",
+		syntax.QuoteAll(columns), clause("PARTITION BY", s.Fields), hidden, in.name, condition)
+}
+
+// isOnlyReadAs reports whether the script can declare a stream as a table with a primary key. A bolt has one input for each stream.
+func (c *script) isOnlyReadAs(stream *gstorm.TableStep, key gstorm.Fields) bool {
+	readsOtherwise := func(index int) bool {
+		s := &c.steps[index]
+		readsIt := slices.ContainsFunc(s.From, func(from int) bool {
+			return c.steps[from].Op == "stream" && streamName(&c.steps[from]) == streamName(stream)
+		})
+		return readsIt && (s.Op != "table" || !slices.Equal(s.Fields, key))
+	}
+	return len(key) > 0 && !key.Contains(rowkind.Operation) && !slices.ContainsFunc(c.used, readsOtherwise)
+}
+
+// clause returns a clause with a list of fields; "" if there are none.
+func clause(keywords string, fields []string) string {
+	if len(fields) == 0 {
+		return ""
+	}
+	return keywords + " " + syntax.QuoteAll(fields)
+}
+
+func (c *script) merge(s *gstorm.TableStep) *relation {
+	var parts []string
+	first := c.relation(s.From[0]).fields()
+	for _, from := range s.From {
+		in := c.relation(from)
+		if len(in.columns) != len(first) || !in.hasAll(first) {
+			fail(s, "the merged flows have different fields: %s; %s", first, in.fields())
+		}
+		parts = append(parts, fmt.Sprintf("SELECT %s FROM %s", syntax.QuoteAll(first), in.name))
+	}
+	return c.view(s, "%s", strings.Join(parts, " UNION ALL "))
+}
+
+// aggregate translates a count, sum or aggregate.
+func (c *script) aggregate(s *gstorm.TableStep, in *relation) *relation {
+	need(s, in, s.By...)
+	unique(s, slices.Concat(s.By, s.Fields), "give the result another name")
+	expressions := plan.Names(s.Options["aggregates"])
+	switch field := fmt.Sprint(s.Options["field"]); s.Op {
+	case "count":
+		expressions = []string{"count(*)"}
+	case "sum":
+		need(s, in, field)
+		expressions = []string{"sum(" + syntax.Quote(field) + ")"}
+	}
+	var items []string
+	for _, name := range s.By {
+		items = append(items, syntax.Quote(name))
+	}
+	for i, expression := range expressions[:min(len(expressions), len(s.Fields))] {
+		if expression == "count()" { // as in a window
+			expression = "count(*)"
+		}
+		items = append(items, fmt.Sprintf("(%s\n) AS %s", expression, syntax.Quote(s.Fields[i])))
+	}
+	r := c.view(s, "SELECT %s FROM %s %s", strings.Join(items, ", "), in.name, clause("GROUP BY", s.By))
+	if len(s.By) == 0 && r.key == nil {
+		fail(s, "aggregate needs aggregates, such as sum(n) or count(*)")
+	}
+	return r
+}
+
+// top keeps the highest rows of each group. The other fields decide between equal ones, so that the order of arrival does not.
+func (c *script) top(s *gstorm.TableStep, in *relation) *relation {
+	need(s, in, slices.Concat(s.By, s.Fields)...)
+	unique(s, append(in.fields(), rankField), "leave it out with project first")
+	n, err := strconv.Atoi(fmt.Sprint(s.Options["n"]))
+	if err != nil || n < 1 {
+		fail(s, "top needs a number of rows from 1 on, not %v", s.Options["n"])
+	}
+	order, ties := syntax.Quote(s.Fields[0])+" DESC NULLS LAST", in.key
+	if ties == nil {
+		ties = in.fields()
+	}
+	for _, name := range ties {
+		if !s.By.Contains(name) && name != s.Fields[0] {
+			order += ", " + syntax.Quote(name) + " NULLS LAST"
+		}
+	}
+	return c.view(s, "SELECT * FROM (SELECT *, ROW_NUMBER() OVER (%s ORDER BY %s) AS %s FROM %s) WHERE %[3]s <= %[5]d",
+		clause("PARTITION BY", s.By), order, syntax.Quote(rankField), in.name, n)
+}
+
+// alias declares the names by which a step sql reads its flows, and makes its functions known.
+func (c *script) alias(s *gstorm.TableStep) {
+	c.env.Functions = append(c.env.Functions, plan.Names(s.Options["functions"])...)
+	for i, name := range plan.Names(s.Options["names"]) {
+		in := c.relation(s.From[i])
+		if in.name == syntax.Quote(name) || c.aliases[name] == in.name {
+			continue
+		}
+		if c.topology.Component(name) != nil || c.aliases[name] != "" {
+			fail(s, "sql: %s is the name of a component or of another flow already: pass this flow under another name", name)
+		}
+		c.aliases[name] = in.name
+		c.generate(s, "CREATE VIEW %s AS SELECT * FROM %s", syntax.Quote(name), in.name)
+	}
+}
+
+// selection translates a step sql that other steps follow.
+func (c *script) selection(s *gstorm.TableStep) *relation {
+	c.alias(s)
+	text := fmt.Sprint(s.Options["text"])
+	statements, err := syntax.Parse(text)
+	if err != nil {
+		c.add(job.Origin{At: s.At}, text)
+		c.compile() // it reports the error with its line
+	}
+	runs := func(statement *syntax.Statement) bool { return statement.Query != nil || statement.Insert != nil }
+	if len(statements) == 0 || slices.IndexFunc(statements, runs) != len(statements)-1 || statements[len(statements)-1].Query == nil {
+		fail(s, "sql only returns a flow if it ends with a SELECT, and has no other query or INSERT: move these to a call of their own")
+	}
+	last := statements[len(statements)-1]
+	c.add(job.Origin{At: s.At}, text[:last.At])
+	line := gstorm.Position{File: s.At.File, Line: s.At.Line + strings.Count(text[:last.At], "\n")}
+	c.add(job.Origin{At: s.At, Step: s.Op}, "CREATE VIEW "+syntax.Quote(s.ID)+" AS")
+	c.text = strings.TrimSuffix(c.text, ";\n") // the user's query is the rest of that statement
+	c.add(job.Origin{At: line}, text[last.At:last.End])
+	return c.describe(s, s.ID)
+}
