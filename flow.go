@@ -24,7 +24,7 @@ import (
 type Flow struct {
 	builder *Builder
 	index   int      // of its last step
-	state   AnyState // of that step; nil: it is no PersistentAggregate
+	state   AnyState // of that step; nil: it is no PersistentAggregate or MapWithState
 }
 
 // flowCall runs a step for a tuple. s is the step as it was planned. next takes the values of each resulting tuple.
@@ -360,6 +360,31 @@ func PersistentAggregate[T any](f *Flow, name string, call func(value T, t *Tupl
 	after.state = kept
 	return after
 }
+
+// MapWithState keeps a state for each group of a flow, and makes at most one tuple with these fields of each tuple. call gets the state, the
+// zero value of T at first, and the tuple. It returns the new state, and the values of the fields or nil for no tuple.
+func MapWithState[T any](f *Flow, call func(state T, t *Tuple) (T, Values, error), fields ...string) *Flow {
+	if err := storable[T](); err != nil {
+		f.builder.mistake(caller(2), fmt.Sprintf("the state of map_with_state can't be stored: %v", err))
+	}
+	kept := State[T]{Name: flowStateName}
+	after := f.step("map_with_state", fields, call != nil, func(_ *Step, t *Tuple, out *Collector, next func(Values) error) error {
+		state, values, err := call(kept.Get(out), t)
+		if err != nil {
+			return err
+		}
+		if kept.Set(out, state); values == nil {
+			return nil
+		}
+		return next(values)
+	})
+	after.state = kept
+	return after
+}
+
+// OrderByTime passes the tuples on in the order of their event times, once the watermark has passed them. Merged flows can have
+// different fields; a tuple has null for those that it lacks.
+func (f *Flow) OrderByTime() *Flow { return f.then(Step{Op: "order_by_time"}) }
 
 // StateQuery adds a field to each tuple: what the last step of another flow remembers of its group, which is nil if there is nothing. That step is a
 // PersistentAggregate, a Count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.

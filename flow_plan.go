@@ -213,7 +213,7 @@ func (p *flowPlanner) apply(s Step, from []flowState) flowState {
 	return flowState{edges: []flowEdge{{node: p.add(n)}}, formerKey: p.keyAfter(n, f)}
 }
 
-var stepsWithoutFields = []string{"stream", "to", "filter", "peek", "return", "finals", "dedupe", "once", "changes", "sql"}
+var stepsWithoutFields = []string{"stream", "to", "filter", "peek", "return", "finals", "dedupe", "once", "changes", "sql", "order_by_time"}
 
 // add adds a node whose inputs are set, and returns it.
 func (p *flowPlanner) add(n *flowNode) *flowNode {
@@ -234,7 +234,7 @@ func (p *flowPlanner) keyAfter(n *flowNode, f flowState) Fields {
 			return f.edges[0].fields
 		}
 		return f.formerKey
-	case "count", "sum", "aggregate", "persistent_aggregate", "top":
+	case "count", "sum", "aggregate", "persistent_aggregate", "map_with_state", "top":
 		if f.formerKey != nil {
 			p.t.Problems = append(p.t.Problems, Problem{
 				Severity: Warning, At: n.At, Hint: "repeat group_by before it, or write global if that is meant",
@@ -257,7 +257,7 @@ func (p *flowPlanner) describe(n *flowNode, f flowState, from []flowState) {
 		return
 	case "stream", "to":
 		n.label = ""
-	case "persistent_aggregate":
+	case "persistent_aggregate", "map_with_state":
 		n.inputs, n.By = f.keyed()
 	case "state_query":
 		n.inputs, _ = f.keyed()
@@ -479,6 +479,8 @@ func (n *flowNode) component() Component {
 		c.Config = Config{Windows: n.options}
 	case n.Op == "persistent_aggregate":
 		c.Config = Config{States: map[string]any{flowStateName: merged(n.Options, nil)}, StateNames: map[string]any{flowStateName: n.Fields[0]}}
+	case n.Op == "map_with_state":
+		c.Config = Config{States: map[string]any{flowStateName: merged(n.Options, nil)}}
 	case n.Op == "state_query":
 		n.options["of"] = n.reads.id
 	case n.Op == "match":
@@ -509,7 +511,7 @@ func (n *flowNode) sidesOfJoin() (left, right string) {
 	return left, right
 }
 
-// flowStateName is the name of the state of a persistent_aggregate.
+// flowStateName is the name of the state of a persistent_aggregate or map_with_state.
 const flowStateName = "value"
 
 // inferFields sets the output fields of a component with Steps. Once it has checked all steps against the fields of the inputs, it moves them to
@@ -568,7 +570,7 @@ func (t *Topology) inferFields(c *Component, byID map[string]*Component) Problem
 func (s *Step) emits(before Fields) Fields {
 	without := func(fields, others Fields) Fields { return slices.DeleteFunc(slices.Clone(fields), others.Contains) }
 	switch {
-	case s.Op == "map" || s.Op == "flat_map" || s.Op == "project":
+	case slices.Contains([]string{"map", "flat_map", "map_with_state", "project"}, s.Op):
 		return s.Fields
 	case s.Op == "aggregate" && s.Early:
 		return slices.Concat(s.By, without(windowTimes, s.By), Fields{finalField}, s.Fields)
@@ -592,7 +594,8 @@ func (s *Step) check(inputs []Fields) Problems {
 		return Problems{{Severity: Error, Message: fmt.Sprintf(format, args...), At: at}}
 	}
 	// These steps find fields by their names in each input. A function with parameters gets them by their positions.
-	anyFields := s.Op == "to" || s.Op == "aggregate" || s.Op == "persistent_aggregate" && s.Takes == nil
+	keepsState := s.Op == "persistent_aggregate" || s.Op == "map_with_state"
+	anyFields := s.Op == "to" || s.Op == "aggregate" || keepsState && s.Takes == nil
 	for _, fields := range inputs {
 		if !anyFields && !slices.Equal(fields, inputs[0]) {
 			return problem(s.At, "the merged flows have different fields: %s; %s", inputs[0], fields)

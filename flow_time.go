@@ -71,7 +71,7 @@ func (p *flowPlanner) traceEarly(n *flowNode) {
 	gets := slices.ContainsFunc(n.inputs, func(e flowEdge) bool { return e.node.early && !e.late })
 	switch n.Op {
 	case "finals", "to":
-	case "count", "sum", "aggregate", "top", "persistent_aggregate", "match":
+	case "count", "sum", "aggregate", "top", "persistent_aggregate", "map_with_state", "match":
 		if n.early = n.window["early"] != nil; gets {
 			p.errorf(n.Step, "%s would get each window several times, because it has early results: put the step finals after the window's aggregate", n.Op)
 		}

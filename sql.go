@@ -151,7 +151,7 @@ func (p *flowPlanner) isOverTables(s Step, from []flowState) bool {
 	switch s.Op {
 	case "stream":
 		return false
-	case "table", "changes", "sql":
+	case "table", "changes", "sql", "order_by_time":
 		return true
 	}
 	f := from[0]
@@ -192,14 +192,16 @@ func (p *flowPlanner) applyToTables(s Step, from []flowState) flowState {
 	var inputs []*flowNode
 	for i, f := range from {
 		p.forbidWindow(s, f)
-		takesEvents := s.Op == "table" && !f.isTable() || s.Op == "join" && s.Options["table"] == true && i == 0
-		inputs = append(inputs, p.queried(s, f, takesEvents))
+		looksUp := s.Op == "join" && s.Options["table"] == true && i == 0
+		inputs = append(inputs, p.queried(s, f, looksUp || s.Op == "table" || s.Op == "order_by_time"))
 	}
 	var last *flowNode
 	switch s.Op {
 	case "changes":
 		last = p.addOutput(s, "changes", inputs[0])
 		last.label, last.name = s.label(), ""
+	case "order_by_time":
+		return p.asEvents(s, flowState{edges: []flowEdge{{node: p.addToQuery(s, inputs...)}}})
 	case "to":
 		edge := flowEdge{node: p.addOutput(s, "to", inputs[0]), grouping: from[0].edges[0].grouping, fields: from[0].edges[0].fields}
 		edge.node.Options = map[string]any{"sink": s.Component}
@@ -251,7 +253,7 @@ func (p *flowPlanner) queried(s Step, f flowState, asEvents bool) *flowNode {
 	if len(nodes) == 1 {
 		return nodes[0]
 	}
-	return p.addToQuery(Step{Op: "merge", Layer: s.Layer, At: s.At}, nodes...)
+	return p.addToQuery(Step{Op: "merge", Options: map[string]any{"fills": s.Op == "order_by_time"}, Layer: s.Layer, At: s.At}, nodes...)
 }
 
 // streamOf returns a node that reads an edge into a query.

@@ -59,6 +59,7 @@ func boltDefinition() catalog.Definition {
 		Details:   "A message that the broker refuses becomes a dead letter, for example one that is too large, or has no key for a compacted topic.",
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "topic", Type: catalog.Text, Required: true, Doc: "name of the topic"},
+			{Name: "topic_field", Type: catalog.Text, Doc: "field with the name of each message's topic, or null for `topic`. A message for a topic that does not exist becomes a dead letter"},
 			{Name: "key", Type: catalog.Text, Doc: "field whose value is the message's key; messages with the same key go to the same partition, in order"},
 			{Name: "headers", Type: catalog.Texts, Doc: "fields whose values are sent as headers of these names"},
 			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the headers: `text` or `bytes`, as for `format`"},

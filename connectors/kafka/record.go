@@ -2,10 +2,12 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -89,11 +91,11 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, m *broker.Mes
 
 // recordEncoder turns tuples into records. All tasks of a bolt share it.
 type recordEncoder struct {
-	topic               string
-	keyField, tombstone string // names of fields; "": there is none
-	headers             []string
-	value               *codec.Encoder
-	key, header         keyEncoder
+	topic                           string
+	topicField, keyField, tombstone string // names of fields; "": there is none
+	headers                         []string
+	value                           *codec.Encoder
+	key, header                     keyEncoder
 }
 
 func newRecordEncoder(v catalog.Values, inputs []gstorm.Fields) (*recordEncoder, error) {
@@ -101,7 +103,7 @@ func newRecordEncoder(v catalog.Values, inputs []gstorm.Fields) (*recordEncoder,
 	key, ofKey := newKeyEncoder(v)
 	header, ofHeader := newKeyEncoder(catalog.Values{"key_format": v["header_format"]})
 	err = errors.Join(err, ofKey, ofHeader, catalog.CheckFields("headers", v.Texts("headers"), inputs))
-	for _, option := range []string{"key", "tombstone"} {
+	for _, option := range []string{"topic_field", "key", "tombstone"} {
 		if v.Has(option) {
 			err = errors.Join(err, catalog.CheckFields(option, []string{v.Text(option)}, inputs))
 		}
@@ -109,12 +111,19 @@ func newRecordEncoder(v catalog.Values, inputs []gstorm.Fields) (*recordEncoder,
 	if !v.Has("key") && (v.Has("tombstone") || key.format != asText) {
 		err = errors.Join(err, errors.New("the options key_format and tombstone need the option key"))
 	}
-	return &recordEncoder{v.Text("topic"), v.Text("key"), v.Text("tombstone"), v.Texts("headers"), value, key, header}, err
+	return &recordEncoder{v.Text("topic"), v.Text("topic_field"), v.Text("key"), v.Text("tombstone"), v.Texts("headers"), value, key, header}, err
 }
 
 // encode sets r to the record for a tuple. It appends its value to values.
 func (e *recordEncoder) encode(ctx context.Context, t *gstorm.Tuple, r *kgo.Record, values *[]byte) error {
 	*r = kgo.Record{Topic: e.topic}
+	if e.topicField != "" {
+		topic, err := broker.FieldText(t, e.topicField)
+		if err != nil {
+			return fmt.Errorf("option topic_field: %w", err)
+		}
+		r.Topic = cmp.Or(strings.Clone(topic), e.topic)
+	}
 	tombstone, err := e.isTombstone(t)
 	if err != nil {
 		return fmt.Errorf("option tombstone: %w", err)

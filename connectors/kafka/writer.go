@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/internal/model/sinkorder"
+	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
 
 // Limits for the bytes of a batch.
@@ -37,7 +39,8 @@ type writer struct {
 	client  *kgo.Client // nil: not connected
 	name    string      // of its transactions; "": it has none
 	topic   topicLimits
-	memory  *batchMemory // during Write
+	others  map[string]topicLimits // of the topics that the option topic_field has named
+	memory  *batchMemory           // during Write
 }
 
 func newSink(v catalog.Values, encoder *recordEncoder) gstorm.Bolt {
@@ -66,9 +69,10 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if err != nil {
 		return broker.Permanent(err)
 	}
-	if w.topic, err = w.look(ctx, options); err != nil {
+	if w.topic, err = w.look(ctx, options, w.values.Text("topic")); err != nil {
 		return err
 	}
+	w.others = map[string]topicLimits{}
 	if w.values.Has("max_message_bytes") {
 		w.topic.batchBytes = w.values.Int("max_message_bytes")
 	}
@@ -86,15 +90,15 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	return nil
 }
 
-// look returns the limits of the topic, or an error if there is none.
-func (w *writer) look(ctx context.Context, options []kgo.Opt) (topicLimits, error) {
+// look returns the limits of a topic, or an error if there is none.
+func (w *writer) look(ctx context.Context, options []kgo.Opt, topic string) (topicLimits, error) {
 	limits := topicLimits{batchBytes: defaultBatchBytes}
 	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return limits, broker.Permanent(err)
 	}
 	defer client.Close()
-	admin, topic := kadm.NewClient(client), w.values.Text("topic")
+	admin := kadm.NewClient(client)
 	if _, err := describe(ctx, admin, topic); err != nil {
 		return limits, err
 	}
@@ -140,8 +144,14 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 		if err := w.encoder.encode(ctx, t, records[i], &m.values); err != nil {
 			return err
 		}
+		if records[i].Topic != w.encoder.topic {
+			return nil
+		}
 		return w.topic.check(records[i])
 	})
+	if err == nil && w.encoder.topicField != "" {
+		err = w.checkOtherTopics(ctx, records, failed)
+	}
 	if err != nil {
 		return err
 	}
@@ -162,6 +172,50 @@ func (w *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tu
 	}
 	batchMemories.Put(m) // the library has answered for all records
 	return broker.Refused(failed)
+}
+
+// topicName matches the names that Kafka allows.
+var topicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
+
+// checkOtherTopics adds the records to failed that the option topic_field sends to a topic which would refuse them, or does not exist.
+func (w *writer) checkOtherTopics(ctx context.Context, records []*kgo.Record, failed gstorm.TupleErrors) error {
+	missing := map[string]error{}
+	for i, r := range records {
+		if failed[i] != nil || r.Topic == w.encoder.topic {
+			continue
+		}
+		if _, isKnown := w.others[r.Topic]; !isKnown && missing[r.Topic] == nil {
+			var err error
+			if missing[r.Topic], err = w.addTopic(ctx, r.Topic); err != nil {
+				return err
+			}
+		}
+		if err := missing[r.Topic]; err != nil {
+			failed[i] = badtuple.Mark(fmt.Errorf("option topic_field: %w", err))
+		} else if err := w.others[r.Topic].check(r); err != nil {
+			failed[i] = badtuple.Mark(err)
+		}
+	}
+	return nil
+}
+
+// addTopic adds a topic to others, or returns why it can't be written. err is an outage.
+func (w *writer) addTopic(ctx context.Context, topic string) (refusal, err error) {
+	if !topicName.MatchString(topic) {
+		return fmt.Errorf("%.60q is no name of a topic", topic), nil
+	}
+	options, _ := connection(w.values) // Connect has checked them
+	limits, err := w.look(ctx, options, topic)
+	for _, cause := range []error{kerr.UnknownTopicOrPartition, kerr.InvalidTopicException, kerr.TopicAuthorizationFailed} {
+		if errors.Is(err, cause) {
+			return fmt.Errorf("topic %q: %w", topic, cause), nil
+		}
+	}
+	if err == nil {
+		limits.batchBytes = min(limits.batchBytes, w.topic.batchBytes) // the client has that limit
+		w.others[topic] = limits
+	}
+	return nil, err
 }
 
 // transact produces records in a transaction, and ends it by commit. If some are rejected, it finds the refused ones in transactions that

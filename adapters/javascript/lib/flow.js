@@ -199,14 +199,31 @@ class Flow {
   }
 
   /** @type {(name: Fields, call: UserFunction, options?: VersionOptions) => Flow} */
-  persistentAggregate(name, call, { version, migrate, ...others } = {}) {
-    const [unknown] = Object.keys(others);
-    if (unknown) throw new DefinitionError(`unknown option ${unknown} of persistentAggregate, which has version and migrate`);
+  persistentAggregate(name, call, options) {
     if (schema.isObject(name) && Object.keys(name).length !== 1)
       throw new DefinitionError("persistentAggregate makes one field, as in 'total' or { total: BigInt }");
-    const flow = this.#code('persistent_aggregate', name, call);
-    Object.assign(flow.#step, { options: versionOptions({ version, migrate }), versions: { version, migrate } });
-    return flow;
+    return this.#code('persistent_aggregate', name, call).#withState('persistentAggregate', options);
+  }
+
+  /** @type {(fields: Fields, call: UserFunction, options?: VersionOptions) => Flow} */
+  mapWithState(fields, call, options) {
+    return this.#code('map_with_state', fields, call).#withState('mapWithState', options);
+  }
+
+  orderByTime() {
+    return this.#after({ op: 'order_by_time' });
+  }
+
+  /**
+   * Gives the last step the options of its state.
+   * @param {string} method
+   * @param {VersionOptions} [options]
+   */
+  #withState(method, { version, migrate, ...others } = {}) {
+    const [unknown] = Object.keys(others);
+    if (unknown) throw new DefinitionError(`unknown option ${unknown} of ${method}, which has version and migrate`);
+    Object.assign(this.#step, { options: versionOptions({ version, migrate }), versions: { version, migrate } });
+    return this;
   }
 
   /**

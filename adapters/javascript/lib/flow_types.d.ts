@@ -1,4 +1,5 @@
 import type { Bolt, ComponentOptions, Emits, ErrorClass, Foreign, Tuple, VersionOptions } from './index';
+import type { Decimal } from './types/decimal';
 import type { Infer, Schema } from './schema_types';
 
 /** The record of a flow whose fields are not declared. */
@@ -20,7 +21,7 @@ export type Plain = { key: never; window: {}; late: Untyped };
 type Flat<R> = { [F in keyof R]: R[F] } & {};
 type IsUntyped<R> = string extends keyof R ? true : false;
 type Field<R> = keyof R & string;
-type NumberField<R> = IsUntyped<R> extends true ? string : { [F in Field<R>]: R[F] extends number | bigint | null | undefined ? F : never }[Field<R>];
+type NumberField<R> = IsUntyped<R> extends true ? string : { [F in Field<R>]: R[F] extends number | bigint | Decimal | null | undefined ? F : never }[Field<R>];
 type Picked<R, F extends string> = string extends F ? Untyped : { [N in F]: N extends keyof R ? R[N] : any };
 type With<R, More> = IsUntyped<R> extends true ? Untyped : IsUntyped<More> extends true ? Untyped : Flat<Omit<R, keyof More> & More>;
 type One<N extends string, V> = string extends N ? Untyped : Record<N, V>;
@@ -59,12 +60,16 @@ type Top<R, C extends Carried> = 'window_start' extends keyof R | keyof C['windo
 /** That of a flow whose late tuples come from one of several inputs. */
 type Sided = { key: never; window: {}; late: { side: string; tuple: Untyped } };
 
+type SumOf<R, F> = IsUntyped<R> extends true ? any : F extends keyof R ? ([NonNullable<R[F]>] extends [Decimal] ? Decimal : number) : number;
+
 /** The type of an expression of the built-in window, where its form shows it. */
 type Result<R, E> = E extends `${infer Name}(${infer Inner})`
   ? Inner extends `${string}${'(' | ')'}${string}`
     ? any
     : Name extends 'count' | 'sum' | 'distinct'
-      ? number
+      ? Name extends 'sum'
+        ? SumOf<R, Inner>
+        : number
       : Name extends 'mean'
         ? number | null
         : Inner extends keyof R
@@ -222,7 +227,7 @@ export interface Flow<R = any, C extends Carried = any> {
   /** Counts the tuples of each window and group. Without a window, emits each new count of a group. The default name is count. */
   count<N extends string = 'count'>(name?: N): Aggregated<R, C, One<N, number>>;
   /** Adds up the values of a field in each window and group. name: that of the sum. */
-  sum<F extends NumberField<R>, N extends string = F>(field: F, name?: N): Aggregated<R, C, One<N, number>>;
+  sum<F extends NumberField<R>, N extends string = F>(field: F, name?: N): Aggregated<R, C, One<N, SumOf<R, F>>>;
   /** Aggregates each window and group with the aggregates of the built-in window: { ms: 'mean(ms)', urls: 'top(url, 3)' }. */
   aggregate<const A extends Record<string, string>>(aggregates: A): Aggregated<R, C, { -readonly [N in keyof A]: Result<R, A[N]> }>;
   /** Aggregates each window and group with a function, which returns what that of map returns. */
@@ -270,6 +275,22 @@ export interface Flow<R = any, C extends Carried = any> {
     call: (value: Infer<S>[keyof S] | null, tuple: FlowTuple<R>) => unknown,
     options?: VersionOptions,
   ): Aggregated<R, C, Infer<S>>;
+  /**
+   * Keeps a state for each group, and makes at most one tuple of each tuple. The function gets the state, null at first, and the tuple. It
+   * returns the new state, and what the function of map returns or null for no tuple.
+   */
+  mapWithState<N extends string>(
+    fields: N | readonly N[],
+    call: (state: any, tuple: FlowTuple<R>) => Later<readonly [unknown, unknown]>,
+    options?: VersionOptions,
+  ): Flow<One<N, any>, Plain>;
+  mapWithState<const S extends Schema>(
+    schema: S,
+    call: (state: any, tuple: FlowTuple<R>) => Later<readonly [unknown, unknown]>,
+    options?: VersionOptions,
+  ): Flow<Infer<S>, Plain>;
+  /** Passes the tuples on in the order of their event times, once the watermark has passed them. */
+  orderByTime(): Flow<R, Plain>;
   /**
    * Adds a field to each tuple: what the last step of another flow has stored for its group, null if there is nothing. That step is a
    * persistentAggregate, a count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.

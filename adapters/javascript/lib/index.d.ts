@@ -2,7 +2,8 @@ import type { Flow, Plain, Untyped } from './flow_types';
 import type { Infer, Schema } from './schema_types';
 
 export type { FieldType, Infer, Schema } from './schema_types';
-export type { Flow, FlowTuple, FlowWindowOptions, JoinOptions, PatternStep } from './flow_types';
+export { Decimal } from './types/decimal';
+export type { Change, Flow, FlowTuple, FlowWindowOptions, JoinOptions, PatternStep } from './flow_types';
 
 /** A value that can be emitted: any value of JSON, and the types that the README lists. It is checked at run time. */
 export type Value = unknown;

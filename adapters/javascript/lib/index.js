@@ -5,6 +5,7 @@
 const { batchBolt } = require('./batch_bolt');
 const { bolt } = require('./bolt');
 const { builtin } = require('./builtin');
+const { Decimal } = require('./types/decimal');
 const { external } = require('./external');
 const { listState, mapState, setState } = require('./stateful/states');
 const { log } = require('./log');
@@ -18,8 +19,8 @@ const { writer } = require('./writer');
 
 // Node finds the names for import only if they are written as a list like this one.
 module.exports = {
-  batchBolt, bolt, builtin, external, listState, log, mapState, reliableSpout, run, setState, shell, spout, submit, topology,
-  windowBolt, writer,
+  Decimal, batchBolt, bolt, builtin, external, listState, log, mapState, reliableSpout, run, setState, shell, spout, submit,
+  topology, windowBolt, writer,
 };
 
 /**

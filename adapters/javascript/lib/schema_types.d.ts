@@ -1,5 +1,8 @@
-/** The type of a field: a class, or a type of SQL such as 'DECIMAL(10, 2)'. Object stands for no type. */
+import type { Decimal, DecimalType } from './types/decimal';
+
+/** The type of a field: a class, Decimal.type(10, 2), or a type of SQL such as 'DATE'. Object stands for no type. */
 export type FieldType =
+  | DecimalField
   | StringConstructor
   | NumberConstructor
   | BigIntConstructor
@@ -10,11 +13,13 @@ export type FieldType =
   | (abstract new (...args: any[]) => Uint8Array)
   | string;
 
-/** Fields in their order, with their types: { user: String, amount: 'DECIMAL(10, 2)', at: Date }. */
+type DecimalField = typeof Decimal | DecimalType;
+
+/** Fields in their order, with their types: { user: String, amount: Decimal, at: Date }. */
 export type Schema = { readonly [field: string]: FieldType } & { readonly [Symbol.iterator]?: never };
 
 /** The record that a component receives for a schema. At run time, each field can also be null. */
-export type Infer<S extends Schema> = { -readonly [F in keyof S]: Received<S[F]> } & {};
+export type Infer<S extends Schema> = { -readonly [F in keyof S]: S[F] extends DecimalField ? Decimal : Received<S[F]> } & {};
 
 type Received<T> = T extends string
   ? ReceivedSql<Uppercase<T>>

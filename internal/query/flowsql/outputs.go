@@ -82,7 +82,7 @@ func (c *script) insert(s *gstorm.TableStep, id string, in *relation, key []stri
 	}
 	c.add(job.Origin{At: s.At, Step: s.Op, Options: options}, declaration+" WITH ()")
 	last := &c.steps[s.From[0]]
-	c.add(job.Origin{At: cmp.Or(last.At, s.At), Step: last.Op, ID: id}, "INSERT INTO "+syntax.Quote(target)+" SELECT * FROM "+in.name)
+	c.add(job.Origin{At: cmp.Or(last.At, s.At), Step: last.Op, ID: id}, "INSERT INTO "+syntax.Quote(target)+" SELECT * FROM "+in.name+" "+in.order)
 	return c.compile()
 }
 

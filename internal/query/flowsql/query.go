@@ -21,6 +21,8 @@ type relation struct {
 	columns  []value.Field
 	key      []string // nil: none is known. It is empty if there is at most one row
 	updating bool
+	time     string // the field with the event time; "": there is none
+	order    string // the clause by which an output sorts it
 }
 
 func (r *relation) fields() (names gstorm.Fields) {
@@ -134,6 +136,9 @@ func (c *script) describe(s *gstorm.TableStep, name string) *relation {
 	results := trial.compile().Results
 	p := results[len(results)-1].Plan
 	r := &relation{name: syntax.Quote(name), columns: p.Columns, updating: p.Updating}
+	if p.Time.Index >= 0 {
+		r.time = p.Columns[p.Time.Index].Name
+	}
 	if p.Key != nil {
 		r.key = []string{}
 		for _, place := range p.Key {

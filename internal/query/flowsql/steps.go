@@ -52,6 +52,8 @@ func (c *script) translate(index int) *relation {
 		return c.rename(s, in)
 	case "join":
 		return c.join(s, in, c.relation(s.From[1]))
+	case "order_by_time":
+		return c.orderByTime(s, in)
 	case "top":
 		return c.top(s, in)
 	}
@@ -120,17 +122,35 @@ func clause(keywords string, fields []string) string {
 	return keywords + " " + syntax.QuoteAll(fields)
 }
 
+// merge translates a merge. With the option fills, its inputs can have different fields.
 func (c *script) merge(s *gstorm.TableStep) *relation {
-	var parts []string
-	first := c.relation(s.From[0]).fields()
+	var all gstorm.Fields
 	for _, from := range s.From {
-		in := c.relation(from)
-		if len(in.columns) != len(first) || !in.hasAll(first) {
-			fail(s, "the merged flows have different fields: %s; %s", first, in.fields())
+		all = append(all, slices.DeleteFunc(c.relation(from).fields(), all.Contains)...)
+	}
+	var parts []string
+	for _, from := range s.From {
+		in, items := c.relation(from), make([]string, len(all))
+		if !in.hasAll(all) && s.Options["fills"] != true {
+			fail(s, "the merged flows have different fields: %s; %s", c.relation(s.From[0]).fields(), c.relation(s.From[len(s.From)-1]).fields())
 		}
-		parts = append(parts, fmt.Sprintf("SELECT %s FROM %s", syntax.QuoteAll(first), in.name))
+		for i, name := range all {
+			if items[i] = syntax.Quote(name); !in.fields().Contains(name) {
+				items[i] = "NULL AS " + items[i]
+			}
+		}
+		parts = append(parts, fmt.Sprintf("SELECT %s FROM %s", strings.Join(items, ", "), in.name))
 	}
 	return c.view(s, "%s", strings.Join(parts, " UNION ALL "))
+}
+
+func (c *script) orderByTime(s *gstorm.TableStep, in *relation) *relation {
+	if in.time == "" || in.updating {
+		fail(s, "order_by_time needs events with their time in a field: give each spout an event time of the same name and without a format, and keep that field in all steps")
+	}
+	r := *in
+	r.order = "ORDER BY " + syntax.Quote(in.time)
+	return &r
 }
 
 // aggregate translates a count, sum or aggregate.

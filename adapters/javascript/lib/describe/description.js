@@ -1,6 +1,8 @@
 'use strict';
 
 const debuggerStatements = require('../diagnostics/debugger_statements');
+const { decimals } = require('../types/schema');
+const problem = require('../diagnostics/problem');
 const position = require('../diagnostics/position');
 const wire = require('../protocol/wire_values');
 
@@ -34,8 +36,19 @@ function ofTopology(topology, options, { className, classes, driver }) {
     steps: topology.steps,
     queries: topology.queries.length > 0 ? topology.queries : undefined,
     sql: topology.scripts.length > 0 ? topology.scripts : undefined,
-    problems: [...new Set(topology.components.flatMap(({ component }) => component.warnings ?? [])), ...debuggerStatements.warnings(files)],
+    problems: [
+      ...new Set(topology.components.flatMap(({ component }) => component.warnings ?? [])),
+      ...debuggerStatements.warnings(files),
+      ...decimalWarnings(),
+    ],
   };
+}
+
+/** Returns a warning of the first field that arrives as a string because a text has declared it as a decimal. */
+function decimalWarnings() {
+  return [...decimals.texts].slice(0, 1).map(([field, at]) =>
+    problem.warning(`the decimal ${field} arrives as a string, for which '9.50' > '100.00': declare it as Decimal or Decimal.type(10, 2)`, at),
+  );
 }
 
 /**

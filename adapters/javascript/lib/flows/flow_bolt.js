@@ -67,7 +67,7 @@ function boltOf(last, planned) {
   let points = NO_POINTS;
   const made = bolt({
     outputs: steps[steps.length - 1].emits,
-    ...(steps[0].op === 'persistent_aggregate' && { state: { value: { make: () => null, ...steps[0].versions } } }),
+    ...(steps[0].versions && { state: { value: { make: () => null, ...steps[0].versions } } }),
     prepare(/** @type {BoltContext} */ { conf }) {
       if (conf[ORDERED_KEY]) runStages = inArrivalOrder();
     },
@@ -179,15 +179,15 @@ function stagesOf(steps, fields) {
 }
 
 /**
- * Returns a function that calls that of a step with a row as a tuple. That of persistent_aggregate gets the value before it.
+ * Returns a function that calls that of a step with a row as a tuple. That of a step with state gets the value before it.
  * @param {PlannedStep} step
  * @param {string[]} fields
  */
-function caller({ op, call, source: comp }, fields) {
+function caller({ op, call, versions, source: comp }, fields) {
   const Made = classOf(fields, fields.length, new Set(fields));
   const source = { comp, stream: outputs.DEFAULT, task: 0 };
   const handler = /** @type {Function} */ (call);
-  if (op === 'persistent_aggregate') return (/** @type {Row} */ row, /** @type {unknown} */ value = undefined) => handler(value, new Made(0, row, source));
+  if (versions) return (/** @type {Row} */ row, /** @type {unknown} */ value = undefined) => handler(value, new Made(0, row, source));
   if (op === 'map' || op === 'flat_map') return (/** @type {Row} */ row) => handler(new Made(0, row, source));
   // The other steps pass the row on, so it gets the fields that the function has assigned.
   return (/** @type {Row} */ row) => {
@@ -347,6 +347,21 @@ const STAGES = {
         (made) => rows.map((each, at) => [...each.slice(0, -1), ...row(made[at])]),
       );
   },
+  map_with_state(step, fields) {
+    const [call, row] = [caller(step, fields), values(step)];
+    const initial = HAS_DEFAULT.test(String(step.call)) ? undefined : null;
+    return (rows, { state }) =>
+      results(
+        rows, // one row, because this is the first step of its bolt
+        (each) => call(each, state.value ?? initial),
+        ([pair]) => {
+          if (!Array.isArray(pair) || pair.length !== 2)
+            throw located(new EmitError('mapWithState needs [state, result], with null as the result for no tuple'), step.call);
+          state.value = pair[0];
+          return pair[1] === null || pair[1] === undefined ? [] : [row(pair[1])];
+        },
+      );
+  },
   persistent_aggregate(step, fields) {
     const call = caller(step, fields);
     const places = step.emits.slice(0, -1).map((name) => fields.indexOf(name));
@@ -377,7 +392,7 @@ const HAS_DEFAULT = /^[\w\s]*\(\s*\w+\s*=[^=>]/;
  */
 function refuseConcatenation(total, row) {
   if (row.some((value) => typeof value === 'string' && value !== '' && total === `0${value}`))
-    throw new TypeError('persistentAggregate has joined strings with +: a DECIMAL is a string, so add it with a decimal library, or sum it in SQL');
+    throw new TypeError('persistentAggregate has joined strings with +: declare the field as Decimal, and add it with plus');
 }
 
 module.exports = { ORDERED_KEY, apply, boltOf, inArrivalOrder, run, stagesOf, stepsOf };

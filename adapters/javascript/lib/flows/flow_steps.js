@@ -15,7 +15,7 @@ const wire = require('../protocol/wire_values');
  * @property {Record<string, unknown>} [options] the other arguments
  * @property {Definition} [definition] the component of stream and to
  * @property {(...args: any[]) => unknown} [call] the user's function
- * @property {import('../index').VersionOptions} [versions] the options of the state of a persistentAggregate
+ * @property {import('../index').VersionOptions} [versions] the options of its state, if it has one
  */
 /**
  * A recorded call. from: the steps of the flow that was called and of those in the arguments. path: the calls that lead to it.

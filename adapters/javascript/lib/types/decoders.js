@@ -1,7 +1,8 @@
 'use strict';
 
 const { dateOf } = require('./dates');
-const { bigIntFields, isObject } = require('./schema');
+const { Decimal } = require('./decimal');
+const { bigIntFields, decimals, isObject } = require('./schema');
 
 /** @typedef {string | { array?: Type, map?: Type, row?: [string, Type][] }} Type as gstorm sends it: a text of SQL, or a tree */
 /** @typedef {(value: any) => unknown} Convert it does not get null */
@@ -17,6 +18,7 @@ const TYPES_KEY = 'gstorm.types';
  */
 function decoded(type, field) {
   if (type.startsWith('TIMESTAMP')) return dateOf;
+  if (type.startsWith('DECIMAL') && decimals.usesClass && !decimals.texts.has(field)) return (text) => new Decimal(text);
   return type === 'BIGINT' && bigIntFields.has(field) ? BigInt : undefined;
 }
 

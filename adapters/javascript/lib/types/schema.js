@@ -1,8 +1,10 @@
 'use strict';
 
+const { Decimal, DecimalType } = require('./decimal');
 const { DefinitionError } = require('../errors');
+const position = require('../diagnostics/position');
 
-// A schema declares fields with their types: { user: String, amount: 'DECIMAL(10, 2)', at: Date }. gstorm validates the texts.
+// A schema declares fields with their types: { user: String, amount: Decimal.type(10, 2), at: Date }. gstorm validates the texts.
 
 /** @typedef {{ fields: string[], types?: Record<string, string> }} Fields the types are in SQL's spelling */
 
@@ -11,6 +13,7 @@ const CLASSES = [
   [String, 'STRING'],
   [Number, 'DOUBLE'],
   [BigInt, 'BIGINT'],
+  [Decimal, 'DECIMAL'],
   [Boolean, 'BOOLEAN'],
   [Date, 'TIMESTAMP'],
   [Buffer, 'BYTES'],
@@ -32,6 +35,21 @@ const SQL = [new RegExp(`^(?:${NAMES})(?:$|[ (])`), new RegExp(`^(?:${NAMES}) *(
 const bigIntFields = new Set();
 
 /**
+ * How this process has declared decimals. Once it uses the class, all decimals arrive as its objects, also sums and other results. Only
+ * the fields that it has declared with a text stay strings, as released.
+ */
+const decimals = {
+  usesClass: false,
+  /** @type {Map<string, import('../diagnostics/position').Place | undefined>} where each such field was declared */
+  texts: new Map(),
+};
+
+/** @param {unknown} type */
+function isDecimalClass(type) {
+  return type === Decimal || type instanceof DecimalType;
+}
+
+/**
  * Reports whether a value is an object that is neither an array nor bytes.
  * @param {unknown} value
  * @returns {value is Record<string, unknown>}
@@ -46,7 +64,8 @@ function isObject(value) {
  * @returns {value is Record<string, unknown>}
  */
 function isSchema(value) {
-  return isObject(value) && Object.values(value).some((type) => typeof type === 'function' || (typeof type === 'string' && SQL.some((form) => form.test(type))));
+  const isSql = (/** @type {unknown} */ type) => typeof type === 'string' && SQL.some((form) => form.test(type));
+  return isObject(value) && Object.values(value).some((type) => typeof type === 'function' || isDecimalClass(type) || isSql(type));
 }
 
 /**
@@ -57,7 +76,11 @@ function isSchema(value) {
 function parse(schema) {
   const fields = Object.keys(schema);
   const types = fields.map((field) => [field, textOf(field, schema[field])]).filter(([, text]) => text !== 'ANY');
-  for (const field of fields) if (schema[field] === BigInt) bigIntFields.add(field);
+  for (const [field, type] of Object.entries(schema)) {
+    if (type === BigInt) bigIntFields.add(field);
+    if (isDecimalClass(type)) decimals.usesClass = true;
+    if (typeof type === 'string' && /^(DEC|NUMERIC)/i.test(type) && !decimals.texts.has(field)) decimals.texts.set(field, position.ofCaller());
+  }
   return types.length > 0 ? { fields, types: Object.fromEntries(types) } : { fields };
 }
 
@@ -66,13 +89,14 @@ function parse(schema) {
  * @param {unknown} type
  */
 function textOf(field, type) {
+  if (type instanceof DecimalType) return type.text;
   const text = typeof type === 'string' ? type : CLASSES.find(([known]) => known === type)?.[1];
   if (text !== undefined) return text;
   const shown = (typeof type === 'function' && type.name) || require('node:util').inspect(type);
   const streams = Array.isArray(type) ? `. With several streams, write { default: { ... }, ${field}: [...] }` : '';
   throw new DefinitionError(
-    `field ${field} can't have the type ${shown}: use String, Number, BigInt, Boolean, Date, Buffer, or a type of SQL such as 'DECIMAL(10, 2)'${streams}`,
+    `field ${field} can't have the type ${shown}: use String, Number, BigInt, Decimal, Boolean, Date, Buffer, or a type of SQL such as 'DATE'${streams}`,
   );
 }
 
-module.exports = { bigIntFields, isObject, isSchema, parse };
+module.exports = { bigIntFields, decimals, isObject, isSchema, parse };

@@ -1,6 +1,7 @@
 'use strict';
 
 const dates = require('./dates');
+const { Decimal } = require('./decimal');
 
 /** @import { Type } from './decoders' */
 
@@ -34,21 +35,23 @@ class StreamTypes {
     for (const at of this.#typed) {
       const value = row[at];
       if (value instanceof Date) row[at] = dates.textOf(value) ?? value;
+      else if (value instanceof Decimal) row[at] = value.toString();
       else if (typeof value === 'bigint' && Number.isSafeInteger(Number(value))) row[at] = Number(value);
     }
     return row;
   }
 
   /**
-   * Warns of the Dates in fields without a type.
+   * Warns of the Dates and Decimals in fields without a type.
    * @param {unknown[]} values
    */
   check(values) {
     for (const at of this.#unwarned) {
-      if (!(values[at] instanceof Date)) continue;
+      const type = [Date, Decimal].find((known) => values[at] instanceof known)?.name;
+      if (type === undefined) continue;
       this.#unwarned = this.#unwarned.filter((other) => other !== at);
       const field = this.#fields[at];
-      this.#warn(`field ${field} is a Date but has no type, so its receivers get a string. Declare the fields with a schema that has ${field}: Date`);
+      this.#warn(`field ${field} is a ${type} but has no type, so its receivers get a string. Declare the fields with a schema that has ${field}: ${type}`);
     }
   }
 }

@@ -1,9 +1,11 @@
 'use strict';
 
 const dates = require('./dates');
+const { Decimal } = require('./decimal');
+const { decimals } = require('./schema');
 const wire = require('../protocol/wire_values');
 
-// State has no declared types, so it stores a Date or a small BigInt as a tagged object, such as {"__bigint": "5"}. The libraries of all
+// State has no declared types, so it stores a Date, a Decimal or a small BigInt as a tagged object, such as {"__bigint": "5"}. The libraries of all
 // languages have the same tags.
 
 const TIMESTAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?)(Z|[-+]\d\d:\d\d)?(\[.+\])?$/;
@@ -47,6 +49,7 @@ function possible(text) {
 function write(value) {
   if (typeof value === 'bigint') return wire.isRestorable(value) ? value : { __bigint: String(value) };
   if (typeof value !== 'object' || value === null) return value;
+  if (value instanceof Decimal) return { __decimal: value.toString() };
   const prototype = Object.getPrototypeOf(value);
   if (prototype === Date.prototype) {
     const stored = zoned.get(value);
@@ -76,6 +79,7 @@ function restore(value) {
  */
 function untagged(tag, text) {
   if (tag === '__bigint') return /^-?\d+$/.test(text) ? BigInt(text) : undefined;
+  if (tag === '__decimal') return decimals.usesClass && /^-?\d+(\.\d+)?$/.test(text) ? new Decimal(text) : undefined;
   const [, local, offset = 'Z', zone] = (tag === '__timestamp' && TIMESTAMP.exec(text)) || [];
   const date = local === undefined ? undefined : dates.dateOf(local + offset);
   if (date === undefined || Number.isNaN(date.getTime())) return undefined;

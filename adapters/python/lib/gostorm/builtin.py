@@ -3,7 +3,7 @@ from __future__ import annotations
 
 from gostorm.component import Component
 from gostorm.describe.durations import options_in_seconds
-from gostorm.field_types.type_text import type_texts
+from gostorm.field_types.type_text import ANY, type_texts
 from gostorm.protocol.wire_values import convert
 from gostorm.spec import Spec
 from gostorm.spout import LAG_CONFIG, TIME_CONFIG
@@ -25,7 +25,9 @@ class BuiltinSpec(Spec):
         if isinstance(options.get("types"), (dict, type)):
             from gostorm.field_types.declarations import declared_types
 
-            options = {**options, "types": type_texts(declared_types(options["types"])) or {}}
+            declared_fields = declared_types(options["types"])
+            untyped = {} if "fields" in options else dict.fromkeys(declared_fields, ANY)  # the types then name the fields
+            options = {**options, "types": {**untyped, **(type_texts(declared_fields) or {})}}
         self.options = convert(options_in_seconds(options), f"the options of {builtin}")
 
     def knows_outputs(self) -> bool:

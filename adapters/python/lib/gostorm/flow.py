@@ -195,8 +195,8 @@ class Flow:
     def persistent_aggregate(self, function: Callable[..., Any], name: str | Typed | None = None, *,
                              version: int | None = None, migrate: Migrations | None = None, **types: Any) -> Flow:
         """Keeps a value for each group, as a state of gstorm, and emits each new value. The function gets the value, None at
-        first, and the tuple, and returns the new value. name: the value's field; total=Decimal names one with a type. version,
-        migrate: see State."""
+        first, and the tuple, and returns the new value. name: the value's field; total=Decimal names one with a type. If
+        that is a dataclass or a pydantic model, the function gets and returns its objects. version, migrate: see State."""
         from gostorm.state import version_options
 
         flow = self._code("persistent_aggregate", function, [] if name is None else [name], types)
@@ -204,7 +204,23 @@ class Flow:
             raise DefinitionError('persistent_aggregate makes one field: name it as in persistent_aggregate(add, "total") or '
                                   "persistent_aggregate(add, total=Decimal)")
         flow._step.options, flow._step.migrate = version_options(version, migrate), migrate
+        [flow._step.state_class] = [*types.values(), *(name.values() if isinstance(name, dict) else ())] or [None]
         return flow
+
+    def map_with_state(self, function: Callable[..., Any], *fields: str | Typed, of: type | None = None,
+                       version: int | None = None, migrate: Migrations | None = None, **types: Any) -> Flow:
+        """Keeps a state for each group, and makes at most one tuple with these fields of each tuple. The function gets the state,
+        None at first, and the tuple. It returns the new state, and what the function of map returns or None for no tuple. of,
+        version, migrate: see State."""
+        from gostorm.state import version_options
+
+        flow = self._code("map_with_state", function, fields, types)
+        flow._step.options, flow._step.migrate, flow._step.state_class = version_options(version, migrate), migrate, of
+        return flow
+
+    def order_by_time(self) -> Flow:
+        """Passes the tuples on in the order of their event times, once the watermark has passed them."""
+        return self._after("order_by_time")
 
     def state_query(self, other: Flow, name: str) -> Flow:
         """Adds a field to each tuple: what the last step of another flow remembers of its group, None if there is nothing. That

@@ -21,7 +21,7 @@ module Gstorm
 
     def initialize(name, options)
       @name = name.to_s
-      options = options.merge(types: Fields.new(options[:types]).types) if options[:types].is_a?(Hash)
+      options = options.merge(types: types_of(Fields.new(options[:types]), options)) if options[:types].is_a?(Hash)
       @options = WireValues.convert(Duration.in_seconds(options, name), "options of #{name}")
     end
 
@@ -36,5 +36,10 @@ module Gstorm
     def implementation
       { "type" => "builtin", "name" => name }.merge(@options.empty? ? {} : { "options" => @options })
     end
+
+    private
+
+    # Without the option fields, the types also name the fields that have none.
+    def types_of(declared, options) = options[:fields] ? declared.types : declared.names.to_h { |name| [name, declared.types.fetch(name, "ANY")] }
   end
 end

@@ -175,16 +175,27 @@ module Gstorm
 
     # Keeps a value for each group, as a state of gstorm, and emits each new value. The block gets the value, nil at first, and the tuple,
     # and returns the new value. version, migrate: see Bolt.state. The field can have a type: persistent_aggregate(total: BigDecimal).
+    # If that is a class of Struct or Data, the block gets and returns its objects.
     def persistent_aggregate(name = nil, version: nil, migrate: {}, **typed, &block)
       require "gstorm/stateful/state"
       unless typed.size <= 1 && ([*name].map(&:to_s) | typed.keys.map(&:to_s)).size == 1
         raise DefinitionError, "persistent_aggregate takes one field, as in :total or total: BigDecimal, and the options version and migrate"
       end
 
-      flow = code(:persistent_aggregate, [*name, typed], block, State.version_options(version, migrate))
-      flow.step.versions = { version: version, migrate: migrate }
-      flow
+      record = typed.values.find { |type| Records.class?(type) }
+      typed = typed.transform_values { "ROW<#{record.members.map { |member| "`#{member}` ANY" }.join(", ")}>" } if record
+      with_state(:persistent_aggregate, [*name, typed], block, { version: version, migrate: migrate, of: record })
     end
+
+    # Keeps a state for each group, and makes at most one tuple with these fields of each tuple. The block gets the state, nil at first, and
+    # the tuple. It returns the new state, and what the block of map returns or nil for no tuple. of, version, migrate: see Bolt.state.
+    def map_with_state(*fields, of: nil, version: nil, migrate: {}, **typed, &block)
+      require "gstorm/stateful/state"
+      with_state(:map_with_state, [*fields, typed], block, { version: version, migrate: migrate, of: of })
+    end
+
+    # Passes the tuples on in the order of their event times, once the watermark has passed them.
+    def order_by_time = after(:order_by_time)
 
     # Adds a field to each tuple: what the last step of another flow remembers of its group, nil if there is nothing. That step is a
     # persistent_aggregate, a count without a window, or a bolt with state. The tuples have to be grouped by the same values as there.
@@ -245,6 +256,10 @@ module Gstorm
         raise DefinitionError, "#{op} has no option #{option}: pass the names of fields" if option
         raise DefinitionError, "#{op} takes the names of fields, not a Proc: add a field first with each(:x) { |t| ... }" if field.is_a?(Proc)
       end
+    end
+
+    def with_state(op, fields, block, options)
+      code(op, fields, block, State.version_options(options[:version], options[:migrate])).tap { |flow| flow.step.versions = options }
     end
 
     def code(op, fields, block, options = {})

@@ -84,7 +84,7 @@ class FlowBolt(Bolt):
 
 
 class PersistentBolt(FlowBolt):
-    """The steps of a flow that begin with a persistent aggregate."""
+    """The steps of a flow that begin with one that has state."""
 
     value: State[Any] = State()
 
@@ -107,10 +107,11 @@ def steps_of(last: Step, planned: list[dict[str, Any]]) -> list[Step]:
 def bolt_of(last: Step, planned: list[dict[str, Any]], name: str) -> Spec:
     """Returns the bolt that ends with a step. planned: what gstorm says about each of its steps. name: its id."""
     steps = steps_of(last, planned)
-    base = PersistentBolt if steps[0].kind == "persistent_aggregate" else FlowBolt
+    base = PersistentBolt if steps[0].has_state() else FlowBolt
     attributes: dict[str, Any] = {"gostorm_steps": steps, "outputs": last.fields,
                                   "_gostorm_tags": bool(planned[-1].get("tags")),
                                   "_gostorm_gets_tags": bool(planned[0].get("tagged"))}
     if base is PersistentBolt:
-        attributes["value"] = State(version=steps[0].options.get("version"), migrate=steps[0].migrate)
+        of = steps[0].state_class if steps[0].kind == "map_with_state" else None  # for the other, see accumulators
+        attributes["value"] = State(of=of, version=steps[0].options.get("version"), migrate=steps[0].migrate)  # type: ignore[arg-type]
     return Spec(type(steps[0].kind, (base,), attributes), "bolt", name)

@@ -257,9 +257,12 @@ class _Code:
             call = self._result(step, f"{function}(window_tuples({self.values[-1]}))")
             self.values = [*self.values[:-1], *self._assigned(step, call)]
         elif step.kind == "persistent_aggregate":
-            value = self._variable()
-            self.line(f"bolt.value = {value} = {self._call(step, function, 'bolt.value')}")
-            self.values = [*(self.values[self.fields.index(name)] for name in step.fields[:-1]), *self._typed(step, [value])]
+            self._add_persistent_aggregate(step, function)
+        elif step.kind == "map_with_state":
+            result, self.names["pair"] = self._variable(), _pair_check(step)
+            self.line(f"bolt.value, {result} = pair({self._call(step, function, 'bolt.value')})")
+            self._block(f"if {result} is not None:")
+            self.values = self._assigned(step, result)
         elif step.kind == "flat_map":
             self._loop(step, self._call(step, function))
         elif step.kind == "filter":
@@ -273,6 +276,17 @@ class _Code:
                 self._watch(step, self.values[-1])
         self.fields = step.fields
         self._count()
+
+    def _add_persistent_aggregate(self, step: Step, function: str) -> None:
+        value, stored, dumped = self._variable(), "bolt.value", "{}"
+        if isinstance(step.state_class, type) and step.state_class.__module__ not in ("builtins", "decimal", "datetime"):
+            from gostorm.flows.accumulators import accumulator_conversion
+
+            if conversion := accumulator_conversion(step.state_class):
+                self.names["accumulator"], stored, dumped = conversion, "accumulator.load(bolt.value)", "accumulator.dump({})"
+        self.line(f"{value} = {self._call(step, function, stored)}")
+        self.line(f"bolt.value = {dumped.format(value)}")
+        self.values = [*(self.values[self.fields.index(name)] for name in step.fields[:-1]), *self._typed(step, [value])]
 
     def only_counting(self, lines: list[str]) -> list[str]:
         """Returns the lines with local counters in place of the points."""
@@ -488,6 +502,18 @@ def _several(step: Step, bolt: Any) -> Callable[[Any], Any]:
         raise error
 
     return several
+
+
+def _pair_check(step: Step) -> Callable[[Any], Any]:
+    """Returns a function that checks what the function of map_with_state has returned."""
+    def pair(result: Any) -> Any:
+        if isinstance(result, (list, tuple)) and len(result) == 2:
+            return result
+        error = EmitError(f"map_with_state needs (state, result), with None as the result for no tuple, not {result!r:.100}")
+        error.at = Position.of_function(step.function)
+        raise error
+
+    return pair
 
 
 def _elements(result: Any) -> Iterable[Any]:

@@ -32,7 +32,8 @@ class Step:
         self.options = options or {}
         self.function = function
         self.spec = spec
-        self.migrate: Migrations | None = None  # of the state of a persistent_aggregate
+        self.migrate: Migrations | None = None  # of its state
+        self.state_class: Any = None  # the declared type of its state
         self.at = Position.of_caller()
         self.path = ""  # the calls that lead to it
         self.key = ""  # it does not depend on the order of unrelated calls
@@ -62,7 +63,8 @@ class Step:
 
         self.types = fields.types
         self.record = fields.record
-        annotated = result_types(self.function, self.names, is_many=self.kind == "flat_map")
+        returns_pair = self.kind == "map_with_state"
+        annotated = {} if returns_pair else result_types(self.function, self.names, is_many=self.kind == "flat_map")
         self.annotated_types = {name: declared for name, declared in annotated.items() if name not in self.types}
         self.reads = {} if self.kind == "aggregate" else self.handler().types(self.parameters())
 
@@ -72,9 +74,13 @@ class Step:
             self._warnings.add(message)
             bolt.log(f"{self.at}: {message}" if self.at and not has_position else message, "warn")
 
+    def has_state(self) -> bool:
+        """Reports whether the function gets a state before the tuple."""
+        return self.kind in ("persistent_aggregate", "map_with_state")
+
     def parameters(self) -> list[str]:
         """Returns the parameters of the function that get fields or the tuple."""
-        return self.handler().names[int(self.kind == "persistent_aggregate"):]
+        return self.handler().names[int(self.has_state()):]
 
     def takes(self) -> dict[str, Any] | None:
         """Returns the fields that the parameters of its function or bolt need, in the form of the topology description."""

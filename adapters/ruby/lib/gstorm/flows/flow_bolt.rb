@@ -9,7 +9,8 @@ module Gstorm
   class FlowBolt < Bolt
     # A step as gstorm has planned it. names: the fields in its arguments. fields: those of its results. source: the name of the step before it.
     # types: those that it declares, by field. tags, tagged: whether the tuples that leave or enter the bolt at this step have Tags.
-    Step = Struct.new(:kind, :names, :block, :fields, :source, :types, :tags, :tagged, :negated)
+    # record: the class of its state, or nil.
+    Step = Struct.new(:kind, :names, :block, :fields, :source, :types, :tags, :tagged, :negated, :record)
 
     # Held while on_receive is replaced, because several threads may call it first.
     REPLACING = Mutex.new
@@ -22,15 +23,16 @@ module Gstorm
         recorded = [last]
         recorded.unshift(recorded[0].from[0]) while recorded.size < planned.size
         steps = recorded.zip(planned).map do |step, plan|
-          Step.new(step.op, step.names, step.block, plan["emits"], plan["source"], plan["types"] || {}, plan["tags"], plan["tagged"], step.negated)
+          Step.new(step.op, step.names, step.block, plan["emits"], plan["source"], plan["types"] || {}, plan["tags"], plan["tagged"], step.negated,
+                   step.versions&.fetch(:of))
         end
         Class.new(self).tap { |made| made.take(steps, recorded[0].versions) }
       end
 
       def features = ["block"]
 
-      def take(steps, versions = {})
-        state(:value, **versions) if steps[0].kind == :persistent_aggregate
+      def take(steps, versions = nil)
+        state(:value, **versions) if versions
         @steps = steps
         @name = steps[0].kind.to_s
         output_fields(*steps.last.fields)
@@ -91,7 +93,7 @@ module Gstorm
     def gstorm_parameter_mistakes
       steps = self.class.steps
       steps.zip([@gstorm_context.input_fields.first, *steps.map(&:fields)]).filter_map do |step, fields|
-        BlockParameters.mistake(step.block, fields) if step.block && fields && !%i[aggregate persistent_aggregate].include?(step.kind)
+        BlockParameters.mistake(step.block, fields) if step.block && fields && !%i[aggregate persistent_aggregate map_with_state].include?(step.kind)
       end
     end
 

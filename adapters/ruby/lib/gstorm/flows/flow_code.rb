@@ -99,11 +99,36 @@ module Gstorm
       when :map then follow(step, assigned(step, timed(call(step))))
       when :flat_map then follow(step, repeated(step))
       when :aggregate then follow(step, @values[0...-1] + assigned(step, timed("#{object(step.block)}.call(windowed(#{@values.last}))")))
-      when :persistent_aggregate
-        keys = step.fields[0...-1].map { |name| "t0[#{object(name)}]" } # by name, because merged flows may have other fields
-        made = assigned(step, timed("#{object(step.block)}.call(value, #{tuple(step)})"))
-        @lines << "self.value = #{made[0]}"
-        follow(step, keys + made)
+      when :persistent_aggregate then add_persistent_aggregate(step)
+      when :map_with_state then add_map_with_state(step)
+      end
+    end
+
+    def call_with_state(step) = timed("#{object(step.block)}.call(value, #{tuple(step)})")
+
+    def add_persistent_aggregate(step)
+      keys = step.fields[0...-1].map { |name| "t0[#{object(name)}]" } # by name, because merged flows may have other fields
+      result = call_with_state(step)
+      @lines << "self.value = #{result}" if step.record
+      made = assigned(step, step.record ? "#{result}&.to_h" : result)
+      @lines << "self.value = #{made[0]}" unless step.record
+      follow(step, keys + made)
+    end
+
+    def add_map_with_state(step)
+      result = variable("r")
+      @lines << "self.value, #{result} = #{object(pair_check(step))}.call(#{call_with_state(step)})" << "return if #{result}.nil?"
+      follow(step, assigned(step, result))
+    end
+
+    # Returns a lambda that checks what the block of map_with_state has returned.
+    def pair_check(step)
+      lambda do |pair|
+        return pair if pair.is_a?(Array) && pair.size == 2
+
+        error = EmitError.new("map_with_state needs [state, result], with nil as the result for no tuple, not #{pair.inspect[0, 100]}")
+        error.place = Position.of_method(step.block)
+        raise error
       end
     end
 

@@ -9,7 +9,7 @@ module Gstorm
   # The recorded calls of a topology's flows. gstorm makes components of them; spec/flows.md has the protocol.
   class FlowSteps
     # One call. from: the steps of the flow that was called and of those in the arguments. definition: the component of stream and to.
-    # path: the calls that lead to it. versions: the options of the state of a persistent_aggregate. types: see Fields.
+    # path: the calls that lead to it. versions: the options of its state. types: see Fields.
     # negated: whether a filter drops what its block accepts.
     class Step
       attr_reader :op, :from, :names, :types, :options, :definition, :block, :at, :path

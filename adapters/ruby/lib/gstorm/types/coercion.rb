@@ -22,6 +22,7 @@ module Gstorm
       @place = place
       @nested = !type.is_a?(String)
       @convert = Nested.converter(type, ->(value) { refuse(value, type.keys[0].upcase) }) { |text| scalar(text) } || :itself.to_proc
+      @convert = NamedRow.decoder(type["row"], @convert) if @nested && type["row"]
     end
 
     # Returns the converted value. Raises an EmitError.

@@ -3,9 +3,9 @@
 //   gstorm run my_topology.js
 //   gstorm run my_topology.js --state checkpoints     the next run resumes where this run has ended
 import { fileURLToPath } from 'node:url';
-import { builtin, topology } from 'gstorm';
+import { Decimal, builtin, topology } from 'gstorm';
 
-const order = { at: Date, user: String, amount: 'DECIMAL', status: String };
+const order = { at: Date, user: String, amount: Decimal, status: String };
 const path = fileURLToPath(new URL('orders.jsonl', import.meta.url));
 
 export default topology('my_topology', (t) => {
@@ -16,7 +16,7 @@ export default topology('my_topology', (t) => {
   t.deadLetterOn(RangeError);
 
   // `gstorm builtins` lists other sources and sinks, such as kafka and postgres.
-  t.stream('orders', builtin('json_lines', { path, fields: Object.keys(order), types: order }))
+  t.stream('orders', builtin('json_lines', { path, types: order }))
     .filter(({ status }) => status === 'paid')
     .groupBy('user')
     .tumblingWindow(3600)
