@@ -2,6 +2,7 @@ package evolve
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -85,6 +86,7 @@ func (m *matching) stages(among func(*part) bool) {
 		return mayMove(o, n) && o.Label == n.Label && o.Upstream == n.Upstream && overlap(o.Downstream, n.Downstream)
 	})
 	stage(func(o, n *part) bool { return mayMove(o, n) && likely(o, n) })
+	stage(func(o, n *part) bool { return mayMove(o, n) && likely(o, n) && sameCall(o, n) })
 	stage(sameName)
 	for _, replaces := range []test{sameName, m.samePlace} {
 		for _, o := range m.unique(among, func(o, n *part) bool {
@@ -188,6 +190,15 @@ func (m *matching) samePlace(o, n *part) bool {
 		return o.Label == n.Label && o.Upstream == n.Upstream && o.Tail == n.Tail && m.sameSources(o.Sources, n.Sources)
 	}
 	return overlap(o.Downstream, n.Downstream) && (o.Label == n.Label || o.Upstream == n.Upstream)
+}
+
+// callSuffix matches the end of the ID of a query's stage before a call.
+var callSuffix = regexp.MustCompile(`\.call\d+$`)
+
+// sameCall reports whether two parts are the stages before the call of the same number in their queries.
+func sameCall(o, n *part) bool {
+	suffix := callSuffix.FindString(o.ID)
+	return o.Kind == queryKind && suffix != "" && strings.HasSuffix(n.ID, suffix)
 }
 
 func sameName(o, n *part) bool { return n.Name != "" && (o.Name == n.Name || o.Was == n.Name) }
