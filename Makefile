@@ -222,6 +222,10 @@ profile: bench-setup ## record what the compiler optimises releases by: cmd/gsto
 	cd /tmp/gstorm-profile && for query in q0 q4 q5 q16 q17 q18 q20; do \
 		./gstorm run $$query.sql --state $$query --cpuprofile $(CURDIR)/bin/profile/$$query.pprof || exit 1; \
 	done
+	$(GO) run ./bench/nexmark -events 500000 -mini-batch -write /tmp/gstorm-profile/net
+	cd /tmp/gstorm-profile/net && for query in q4 q9 q15 q16 q17 q18 q19; do \
+		../gstorm run $$query.sql --state $$query --cpuprofile $(CURDIR)/bin/profile/net-$$query.pprof || exit 1; \
+	done
 	$(GO) run ./bench/functions -write /tmp/gstorm-profile
 	cd /tmp/gstorm-profile && for job in py.sql flow.py csv.sql q4.sql q5.sql q17.sql; do \
 		GOMAXPROCS=8 ./gstorm run $$job --state $$job.state --cpuprofile $(CURDIR)/bin/profile/$$job.pprof || exit 1; \
