@@ -24,6 +24,7 @@ type Step struct {
 	Component string         `json:"component,omitempty"` // stream and to: the ID of the declared component
 	Options   map[string]any `json:"options,omitempty"`   // the other arguments
 	Key       string         `json:"key,omitempty"`       // the name by which a task finds the step in its file
+	Code      string         `json:"code,omitempty"`      // a digest of its function's source text; "": it is not known
 	// Layer is the position of the declaring class among the base classes of the topology. A subclass does not change their bolts.
 	Layer int         `json:"layer,omitempty"`
 	Takes *Parameters `json:"takes,omitempty"`

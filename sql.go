@@ -174,12 +174,12 @@ func (p *flowPlanner) isOverTables(s Step, from []flowState) bool {
 	return f.isTable() && (s.Op == "to" || s.Op != "finals" && slices.Contains(rowSteps, s.Op))
 }
 
-// updater returns the node with a bolt whose results replace each other by a key, and reach the edge through rowSteps alone; nil: there is none.
+// updater returns the node with a bolt whose results replace each other by a key, and reach the edge through rowSteps and lookups; nil: there is none.
 func (e flowEdge) updater() *flowNode {
 	switch n := e.node; {
 	case e.late || n.inQuery:
 		return nil
-	case slices.Contains(rowSteps, n.Op) && len(n.inputs) == 1:
+	case slices.Contains(rowSteps, n.Op) && len(n.inputs) == 1, n.Op == "join" && n.Options["table"] == true:
 		return n.inputs[0].updater()
 	case n.window != nil && n.window["tuples"] == nil, n.window == nil && (n.Op == "count" || n.Op == "persistent_aggregate"):
 		return n
@@ -190,10 +190,9 @@ func (e flowEdge) updater() *flowNode {
 // applyToTables is apply for a step for which isOverTables holds.
 func (p *flowPlanner) applyToTables(s Step, from []flowState) flowState {
 	var inputs []*flowNode
-	for i, f := range from {
+	for _, f := range from {
 		p.forbidWindow(s, f)
-		looksUp := s.Op == "join" && s.Options["table"] == true && i == 0
-		inputs = append(inputs, p.queried(s, f, looksUp || s.Op == "table" || s.Op == "order_by_time"))
+		inputs = append(inputs, p.queried(s, f, s.Op == "order_by_time"))
 	}
 	var last *flowNode
 	switch s.Op {
@@ -274,8 +273,9 @@ func (p *flowPlanner) tableOf(s Step, n *flowNode) *flowNode {
 		n.table = p.addToQuery(n.Step, p.tableOf(s, n.inputs[0].node))
 		n.table.concurrency, n.table.errorRules = n.concurrency, n.errorRules
 	default:
-		key := n.By
-		if n.window != nil {
+		updater := flowEdge{node: n}.updater()
+		key := updater.By
+		if updater.window != nil {
 			key = slices.Concat(slices.DeleteFunc(slices.Clone(key), windowTimes.Contains), windowTimes[:1])
 		}
 		n.table = p.addToQuery(Step{Op: "table", Fields: key, Layer: s.Layer, At: n.At}, p.streamOf(s, flowEdge{node: n}))
@@ -306,6 +306,7 @@ func (p *flowPlanner) withKeyOfLeft(join Step, right flowState) flowState {
 
 // finishTables is called after the last step. It removes the nodes that only a query has needed, and gives an output to steps over tables that have no follower.
 func (p *flowPlanner) finishTables() {
+	hasScripts := len(p.t.Scripts) > 0
 	for _, n := range slices.Backward(slices.Clone(p.nodes)) {
 		if n.Op == "sql" {
 			p.takeScript(n)
@@ -317,6 +318,7 @@ func (p *flowPlanner) finishTables() {
 			p.remove(n)
 		case n.Op == "sql":
 			n.Op, n.inQuery, n.isOutput = "script", false, true
+		case n.Options["declares"] == true && n.name == "" && hasScripts: // SQL reads it by the ID of its spout
 		case n.inQuery:
 			p.addOutput(n.Step, "view", n)
 		case n.isOutput && n.Op == "count":

@@ -101,6 +101,9 @@ func (r *Row) readChange(key []string, t *gstorm.Tuple) error {
 		if before == nil {
 			before = row[name]
 		}
+		if _, isNull := row[name]; before == nil && isNull && r.Operation == Insert {
+			return fmt.Errorf("the key column %q is null, which a primary key can't be: give it a default first, with COALESCE or map, or filter such rows out", name)
+		}
 		if before == nil {
 			return fmt.Errorf("the %s has no value for the key column %q: use the primary key of the source table, or give that table REPLICA IDENTITY FULL", r.Operation, name)
 		}

@@ -340,3 +340,22 @@ func TestPositionsOfQuietPartitions(t *testing.T) {
 		}
 	}
 }
+
+func TestARowChoosesItsTopic(t *testing.T) {
+	c, client := cluster(t)
+	address := c.ListenAddrs()[0]
+	if _, err := kadm.NewClient(client).CreateTopics(t.Context(), 1, 1, nil, "usual", "urgent"); err != nil {
+		t.Fatal(err)
+	}
+	row := func(value string, topic any) *gstorm.Tuple {
+		return connectortest.Tuple(gstorm.Fields{"value", "to"}, value, topic)
+	}
+	connectortest.Refused(t, func() gstorm.Bolt {
+		return connectortest.NewBolt(t, boltDefinition(), map[string]any{"brokers": address, "topic": "usual", "topic_field": "to"})
+	}, 1, row("a", "urgent"), row("b", "missing"), row("c", nil))
+	for topic, want := range map[string]string{"urgent": "[a a]", "usual": "[c c]"} { // the kit writes the rows twice
+		if got := fmt.Sprint(read(t, address, topic)); got != want {
+			t.Errorf("topic %s has %s, want %s", topic, got, want)
+		}
+	}
+}

@@ -1,5 +1,5 @@
 // Never run: tsc checks that flows carry their record types. Each @ts-expect-error fails the check if its line compiles.
-import { bolt, builtin, spout, topology, type Flow, type Infer } from 'gstorm';
+import { Decimal, bolt, builtin, spout, topology, type Flow, type Infer } from 'gstorm';
 
 interface Visit {
   user: string;
@@ -90,6 +90,15 @@ topology('typed', (t) => {
   t.stream('untyped', spout({ default: ['a'], late: { at: Date } }, function* () {})).peek((v) => v.whatever);
   // @ts-expect-error it is no type
   orders.map({ a: Map }, () => 1);
+
+  // Tables and money.
+  const sale = { id: 'INT', shop: String, amount: Decimal, tax: Decimal.type(10, 2) } as const;
+  const sales = t.table('sales', spout(sale, function* () {}), { key: 'id' });
+  sales.peek((s) => [is<Decimal>()(s.amount.plus(s.tax))]).groupBy('shop').sum('amount', 'total').peek((s) => is<Decimal>()(s.total));
+  sales.groupBy('shop').top(3, { by: 'amount' }).peek((s) => [is<number>()(s.rank), is<number>()(s.id)]);
+  sales.changes().peek((c) => is<string | undefined>()(c.old?.shop));
+  // @ts-expect-error there is no such field
+  sales.join(orders, { on: { shp: 'user' } });
 
   // Flows without declared fields accept any.
   const loose = t.stream('loose', builtin('lines'));

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 const (
@@ -46,7 +47,8 @@ func New(fields []string) *Watch {
 	if len(fields) == 0 {
 		return nil
 	}
-	return &Watch{fields: fields, unseen: slices.Clone(fields), keys: map[string]bool{}, nested: map[string]string{}}
+	unseen := slices.DeleteFunc(slices.Clone(fields), func(field string) bool { return field == rowkind.Operation }) // only the deletes of a table need it
+	return &Watch{fields: fields, unseen: unseen, keys: map[string]bool{}, nested: map[string]string{}}
 }
 
 // Open is called by each task before its first record.

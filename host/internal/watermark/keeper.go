@@ -40,6 +40,7 @@ type Keeper struct {
 	replay  *Replay                  // nil: the plan has no rebuild
 	holds   []func() progress.Report // see Hold and watchTable
 	tables  map[string]*tableWait    // by bolt
+	relays  map[string]*tableWait    // by bolt: what it waits for before it reports; see awaitRelays
 
 	delayed   delayedEnd
 	catchesUp bool
@@ -95,6 +96,7 @@ func (k *Keeper) Track(t *tree.Tracker, config Config, bolt bool) {
 func (k *Keeper) AddBolt(t *report.Reporter, trees *tree.Tracker, tell func(reached int64)) {
 	origins := progress.NewClock(k.plan.Origins(t.Component.ID))
 	k.bolts = append(k.bolts, boltClock{task: t, tracker: trees, tell: tell, clock: origins, last: math.MinInt64, reached: math.MinInt64, moved: time.Now()})
+	k.watchRelay(t, trees)
 }
 
 // Changes calls add with the watermarks that have changed. The caller holds the lock.
@@ -243,6 +245,9 @@ func (k *Keeper) Receive(reports []progress.Report) {
 		}
 	}
 	for _, w := range k.tables {
+		w.receive(reports)
+	}
+	for _, w := range k.relays {
 		w.receive(reports)
 	}
 	for _, spread := range k.spreads {

@@ -3,6 +3,7 @@ package watermark
 import (
 	"sync/atomic"
 
+	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 )
@@ -37,15 +38,22 @@ func (l *Spout) caughtUp(emitted bool) bool {
 // Loaded reports whether the task has finished or has emitted what its source had when the run began, and those trees are complete. A spout
 // without a method Loaded has done so at its first empty poll without lag. Any goroutine may call it, if the topology has watermarks.
 func (l *Spout) Loaded() bool {
-	if l.loading.done.Load() {
-		return true
-	}
-	emitted := l.loading.emitted.Load()
-	ended := l.tracker.ReportTime(false).Low == progress.End
-	var oldest stats.TaskTime
-	l.tracker.DescribeTime(&oldest)
-	if ended || emitted != 0 && (oldest.Since.IsZero() || oldest.Since.UnixMilli() > emitted) {
+	if !l.loading.done.Load() && l.tracker.ReportTime(false).Low == progress.End {
 		l.loading.done.Store(true)
 	}
-	return l.loading.done.Load()
+	return l.loading.isComplete(l.tracker)
+}
+
+// isComplete reports whether all of the load was emitted, and a tracker has no tree of it left.
+func (l *loading) isComplete(trees *tree.Tracker) bool {
+	if l.done.Load() {
+		return true
+	}
+	emitted := l.emitted.Load()
+	var oldest stats.TaskTime
+	trees.DescribeTime(&oldest)
+	if emitted != 0 && (oldest.Since.IsZero() || oldest.Since.UnixMilli() > emitted) {
+		l.done.Store(true)
+	}
+	return l.done.Load()
 }

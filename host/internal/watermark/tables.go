@@ -9,7 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/model/plan"
 )
 
 // A bolt with lookup tables gets no watermark until they are loaded, and keeps the tuples of its streams meanwhile. These are few, because
@@ -37,7 +40,7 @@ func (k *Keeper) loadedOrigin(task int) int { return task + 3*len(k.plan.Tasks) 
 
 // findTables sets what each bolt waits for.
 func (k *Keeper) findTables() {
-	k.tables = map[string]*tableWait{}
+	k.tables, k.relays = map[string]*tableWait{}, map[string]*tableWait{}
 	for i := range k.plan.Components {
 		bolt := k.plan.Components[i].ID
 		tables := k.plan.AwaitedTables(bolt)
@@ -51,7 +54,61 @@ func (k *Keeper) findTables() {
 			}
 		}
 		k.tables[bolt] = w
+		k.awaitRelays(w, func(id string) bool { return k.plan.FeedsTable(id, bolt) })
 	}
+}
+
+// A relay is a bolt with trees of its own between a table's spout and a lookup, such as a query before a function. It acks a row before
+// the lookup has the result. So it reports that it is loaded, too: when all before it is, and the trees that it had then are complete.
+
+// relayedOrigin returns the number under which a relay's task reports that.
+func (k *Keeper) relayedOrigin(task int) int { return task + 4*len(k.plan.Tasks) }
+
+// awaitRelays has a wait include the relays among some components, and sets what these wait for.
+func (k *Keeper) awaitRelays(w *tableWait, isBefore func(id string) bool) {
+	for i := range k.plan.Components {
+		c := &k.plan.Components[i]
+		if !c.ToldTime() || c.FeedsBack() || !isBefore(c.ID) {
+			continue
+		}
+		for _, task := range c.TaskIDs {
+			w.pending[k.relayedOrigin(task)] = c.ID
+		}
+		if k.relays[c.ID] == nil {
+			k.relays[c.ID] = &tableWait{pending: map[int]string{}}
+		}
+		feedsRelay := func(id string) bool {
+			return id != c.ID && k.plan.LeadsTo(id, func(to *plan.Component) bool { return to.ID == c.ID })
+		}
+		before := k.relays[c.ID]
+		for _, table := range slices.DeleteFunc(slices.Clone(w.tables), func(id string) bool { return !feedsRelay(id) }) {
+			for _, task := range k.plan.Component(table).TaskIDs {
+				before.pending[k.loadedOrigin(task)] = table
+			}
+		}
+		for _, other := range k.plan.Components {
+			for _, task := range other.TaskIDs {
+				if other.ToldTime() && !other.FeedsBack() && feedsRelay(other.ID) {
+					before.pending[k.relayedOrigin(task)] = other.ID
+				}
+			}
+		}
+	}
+}
+
+// watchRelay has the task of a bolt report when it is loaded, if it is a relay.
+func (k *Keeper) watchRelay(task *report.Reporter, trees *tree.Tracker) {
+	before := k.relays[task.Component.ID]
+	if before == nil {
+		return
+	}
+	var load loading
+	k.holds = append(k.holds, func() progress.Report {
+		if !before.loading() {
+			load.emitted.CompareAndSwap(0, max(1, trees.Present(trees.Now())))
+		}
+		return loadReport(k.relayedOrigin(task.ID), load.isComplete(trees))
+	})
 }
 
 // TablesLoaded returns a function that reports whether the lookup tables of a bolt are loaded; nil: it waits for none. Any goroutine may call both.
@@ -69,6 +126,11 @@ func (k *Keeper) awaitCarried(holder string, origin int) {
 			w.pending[origin] = holder
 		}
 	}
+	for relay, w := range k.relays {
+		if holder == relay || k.plan.LeadsTo(holder, func(c *plan.Component) bool { return c.ID == relay }) {
+			w.pending[origin] = holder
+		}
+	}
 }
 
 // watchTable has a new spout report when it is loaded, if it is a table. Otherwise it may begin held back.
@@ -81,12 +143,15 @@ func (k *Keeper) watchTable(l *Spout) {
 		return
 	}
 	k.holds = append(k.holds, func() progress.Report {
-		report := progress.Report{Task: k.loadedOrigin(l.task.ID), Low: math.MinInt64}
-		if l.Loaded() {
-			report.Low = progress.End
-		}
-		return report
+		return loadReport(k.loadedOrigin(l.task.ID), l.Loaded())
 	})
+}
+
+func loadReport(origin int, isLoaded bool) progress.Report {
+	if isLoaded {
+		return progress.Report{Task: origin, Low: progress.End}
+	}
+	return progress.Report{Task: origin, Low: math.MinInt64}
 }
 
 // awaitsTables reports whether a spout is the stream of lookups whose tables are not loaded.

@@ -86,6 +86,8 @@ type part struct {
 
 	// Filters is the number of filters among its fused steps; nil: it has no such steps, or was described without that number.
 	Filters *int `json:"filters,omitempty"`
+	// Code has a digest for each step of a function over a table, whose query stores the results.
+	Code []string `json:"code,omitempty"`
 
 	// What tells it from components with the same meaning; see place.go.
 	Label      string   `json:"label,omitempty"`
@@ -143,7 +145,16 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 		d.Label = cmp.Or(strings.Join(names, ", "), stepOf(d))
 	}
 	d.KeyTypes, d.Filters = keyTypes(c, d.Key), countFilters(c.Fused)
+	d.Code = codeOf(c)
 	return d
+}
+
+func codeOf(c *plan.Component) []string {
+	var call struct{ Code []string }
+	if text, runsSteps := c.Component.Config[gstorm.CallSteps].(string); runsSteps {
+		_ = json.Unmarshal([]byte(text), &call) // gstorm has written it
+	}
+	return call.Code
 }
 
 func countFilters(steps []gstorm.Step) *int {

@@ -66,9 +66,9 @@ func project(t *gstorm.Tuple, fields gstorm.Fields) (projected gstorm.Tuple, err
 	return projected, nil
 }
 
-// asChange completes a row for a spout that captures a table. Without an operation it is an insert, and a delete needs only its key.
+// asChange completes a row for a spout with changes. Without an operation it is an insert, and a delete needs only its key.
 func asChange(row any, fields gstorm.Fields) any {
-	if !fields.Contains(rowkind.SnapshotRow) {
+	if !fields.Contains(rowkind.Operation) {
 		return row
 	}
 	defaults := map[string]any{rowkind.Operation: "insert", rowkind.SnapshotRow: false}

@@ -174,9 +174,7 @@ func aggregates(c *gstorm.Component) bool {
 }
 
 func (r *revision) visitStep(c *gstorm.Component, fixed []string) {
-	filters := r.outlines[c.ID].Filters && !isFinals(c)
-	filters = filters || slices.ContainsFunc(c.Fused, func(s gstorm.Step) bool { return s.Op == "filter" || s.Op == "flat_map" })
-	if filters && !r.rows.Window.Deletes { // a delete has the whole row, and so passes if its insert has
+	if r.graph.filters(c) && !r.rows.Window.Deletes { // a delete has the whole row, and so passes if its insert has
 		r.filters = true
 		r.limit(rowkind.AfterEnd, "%s filters its results", c.ID)
 		r.object(gstorm.Warning, c, "can drop a corrected result, whose earlier one then stays", "that is harmless if more rows can only make a result pass; otherwise write it in SQL, which deletes such rows")

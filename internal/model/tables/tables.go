@@ -5,6 +5,7 @@
 package tables
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -83,11 +84,35 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 		if rows.Table {
 			g.markTable(c, rows.Key)
 		}
+		if isRunning := rows.Table && rows.Window == nil && c.Implementation.Name != "sql"; isRunning {
+			problems = append(problems, g.staleRows(c, false)...)
+		}
 		if rows.Nets {
 			g.decideNetChanges(c)
 		}
 	}
 	return problems
+}
+
+// staleRows warns of the sinks with a key that get running values from a component through a filter. isFiltered says that one came before it.
+func (g *graph) staleRows(c *gstorm.Component, isFiltered bool) (problems gstorm.Problems) {
+	isFiltered = isFiltered || g.filters(c)
+	for _, s := range g.resultsOf(c) {
+		if _, isKeyed := SinkKey(s.to); isKeyed && isFiltered {
+			problems = append(problems, gstorm.Problem{
+				Severity: gstorm.Warning, At: s.to.At, Hint: "in a flow, pass the filtered values to table with their key, which deletes such rows",
+				Message: fmt.Sprintf("bolt %q keeps a row whose running value no longer passes the filter before it", s.to.ID),
+			})
+		} else if isStep(s.to) && len(s.to.Inputs) == 1 {
+			problems = append(problems, g.staleRows(s.to, isFiltered)...)
+		}
+	}
+	return problems
+}
+
+// filters reports whether a step can drop a row because of its values.
+func (g *graph) filters(c *gstorm.Component) bool {
+	return g.outlines[c.ID].Filters && !isFinals(c) || slices.ContainsFunc(c.Fused, func(s gstorm.Step) bool { return s.Op == "filter" || s.Op == "flat_map" })
 }
 
 // netTick is the seconds between the ticks at which a query with net changes notices that its input pauses.

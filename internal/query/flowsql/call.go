@@ -23,6 +23,7 @@ type callPlan struct {
 	Steps     []plannedStep `json:"steps"`
 	Arguments gstorm.Fields `json:"arguments"`
 	Results   []int         `json:"results"` // the places of the made fields among those of the last step
+	Code      []string      `json:"code"`    // gstorm.Step.Code of each step, for package evolve
 }
 
 type plannedStep struct {
@@ -66,6 +67,7 @@ func (c *script) call(last int) *relation {
 		var types gstorm.Types
 		columns, types = after(step, columns)
 		p.Steps = append(p.Steps, plannedStep{step.Key, step.Source, namesOf(columns), typed.Trees(types)})
+		p.Code = append(p.Code, step.Code)
 	}
 	row, rows := hidden+"[1]", ""
 	expands := slices.ContainsFunc(chain, func(step *gstorm.TableStep) bool { return step.Op == "flat_map" })

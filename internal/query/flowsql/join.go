@@ -94,7 +94,7 @@ func joinedTables(s *gstorm.TableStep, left, right *relation) string {
 	case s.Options["table"] != true:
 		return fmt.Sprintf("%s l %s %s r", left.name, kind, right.name)
 	case left.updating:
-		fail(s, "join with the option table looks up events, and this flow is a table: remove the option, so that the result follows both tables")
+		fail(s, "join with the option table looks up events, and this flow is a table, or has running values or windows that replace each other: remove the option, so that the result follows both tables")
 	case s.Options["outer"] == true:
 		fail(s, "outer is for a join of two tables: remove the option table, or use left")
 	}

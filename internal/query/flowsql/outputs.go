@@ -80,7 +80,7 @@ func (c *script) insert(s *gstorm.TableStep, id string, in *relation, key []stri
 	if len(key) > 0 {
 		declaration += " (PRIMARY KEY (" + syntax.QuoteAll(key) + "))"
 	}
-	c.add(job.Origin{At: s.At, Step: s.Op, Options: options}, declaration+" WITH ()")
+	c.add(job.Origin{At: s.At, Step: s.Op, Options: options, HasOneRow: key != nil && len(key) == 0 && isFile(options)}, declaration+" WITH ()")
 	last := &c.steps[s.From[0]]
 	c.add(job.Origin{At: cmp.Or(last.At, s.At), Step: last.Op, ID: id}, "INSERT INTO "+syntax.Quote(target)+" SELECT * FROM "+in.name+" "+in.order)
 	return c.compile()
@@ -175,6 +175,10 @@ func tableOptions(impl *gstorm.Implementation) map[string]any {
 	return map[string]any{"connector": "blackhole"}
 }
 
+func isFile(options map[string]any) bool {
+	return options["connector"] == "filesystem" || options["connector"] == "parquet"
+}
+
 // declaredKey returns the fields by which the user has a sink replace rows; nil: there are none.
 func declaredKey(sink *gstorm.Component) []string {
 	if key, isKeyed := tables.SinkKey(sink); isKeyed {
@@ -190,7 +194,7 @@ func declaredKey(sink *gstorm.Component) []string {
 func checkKey(s *gstorm.TableStep, sink *gstorm.Component, key []string, options map[string]any) {
 	isView := sink.Implementation.Name == viewBuiltin
 	appends := options["connector"] == "blackhole" && !isView || options["replace"] == false
-	if len(key) > 0 || appends || key != nil && (isView || options["connector"] == "redis") {
+	if len(key) > 0 || appends || key != nil && (isView || isFile(options) || options["connector"] == "redis") {
 		return
 	}
 	advice := "keep the fields of the key in all steps, or group by the fields that identify a row"

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/query/sample"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
@@ -52,6 +53,7 @@ func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) {
 			stream.Component = readTombstones(t, c, s.Fields, builtins)
 			continue
 		default:
+			readOperation(t, c, builtins)
 			continue
 		}
 		setDefault(options, "primary_key", []string(s.Fields))
@@ -76,23 +78,44 @@ func addNames(options map[string]any, option string, names ...string) {
 	options[option] = all
 }
 
+// fieldsOf returns the fields of a built-in spout with its current options; nil: these are invalid.
+func fieldsOf(t *gstorm.Topology, spout *gstorm.Component, builtins gstorm.Builtins) gstorm.Fields {
+	alone := *t
+	alone.Components = []gstorm.Component{*spout}
+	alone.SettleBuiltins(builtins) // validation reports its mistakes
+	spout.Implementation.Options = merged(alone.Components[0].Implementation.Options, nil)
+	return alone.Components[0].Outputs[gstorm.DefaultStream].Fields
+}
+
+// readOperation has a spout read the operation of its records, also if its fields do not name it. Otherwise a delete would be a row of nulls.
+func readOperation(t *gstorm.Topology, spout *gstorm.Component, builtins gstorm.Builtins) {
+	fields, impl := fieldsOf(t, spout, builtins), &spout.Implementation
+	mayHaveIt := impl.Name == "json_lines" || impl.Options["format"] == "json"
+	if impl.Name == "csv" {
+		found, err := sample.Look(fmt.Sprint(impl.Options["path"]), "csv")
+		mayHaveIt = err == nil && slices.Contains(found.Fields, rowkind.Operation)
+	}
+	if mayHaveIt && impl.Options["fields"] != nil && len(spout.Outputs) == 0 && !fields.Contains(rowkind.Operation) {
+		addNames(impl.Options, "fields", rowkind.Operation)
+	}
+}
+
 // readTombstones adds a bolt that makes changes of the messages of a spout kafka, and returns its ID. A tombstone deletes the row with its key.
 func readTombstones(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fields, builtins gstorm.Builtins) string {
-	id, alone := spout.ID+".upserts", gstorm.Topology{Components: []gstorm.Component{*spout}}
+	id := spout.ID + ".upserts"
 	if t.Component(id) != nil {
 		return id
 	}
-	alone.SettleBuiltins(builtins) // validation reports its mistakes
-	stream := alone.Components[0].Outputs[gstorm.DefaultStream]
+	fields := fieldsOf(t, spout, builtins)
 	options := spout.Implementation.Options
-	if !containsAll(stream.Fields, key) || stream.Fields.Contains(rowkind.Operation) {
+	if !containsAll(fields, key) || fields.Contains(rowkind.Operation) {
 		return spout.ID
 	}
 	addNames(options, "metadata", "key", "tombstone")
 	spout.Config = gstorm.Config{gstorm.TimeOptional: true}.Merge(spout.Config)
 	types := typed.InOption(options[gstorm.TypesOption])
 	var columns, items []string
-	for _, field := range stream.Fields {
+	for _, field := range fields {
 		item, kind := syntax.Quote(field), cmp.Or(types[field], "ANY")
 		if field != "key" && field != "tombstone" {
 			columns = append(columns, item+" "+kind)

@@ -2,6 +2,7 @@ package flowsql
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,10 +90,13 @@ func (c *script) table(s *gstorm.TableStep) *relation {
 		return c.read(s, stream, s.Fields)
 	}
 	in := c.relation(s.From[0])
-	if in.updating {
-		fail(s, "table takes events, and this flow is a table already: leave the step out, or use top to keep one row of each key")
-	}
 	need(s, in, s.Fields...)
+	if in.updating && (in.key == nil || !containsAll(s.Fields, in.key)) {
+		fail(s, "this flow is a table already, and its rows are not known to differ in %s: leave the step out, or use top to keep one row of each key", s.Fields)
+	}
+	if in.updating {
+		return in
+	}
 	columns, condition := in.fields(), ""
 	if columns.Contains(rowkind.Operation) && !s.Fields.Contains(rowkind.Operation) {
 		columns = slices.DeleteFunc(columns, func(name string) bool { return !rowkind.IsColumn(name) })
@@ -153,6 +157,12 @@ func (c *script) orderByTime(s *gstorm.TableStep, in *relation) *relation {
 	return &r
 }
 
+// inSQL has the beginnings of the aggregates that windows spell differently, and windowAggregate matches them.
+var (
+	inSQL           = map[string]string{"count()": "count(*)", "mean(": "avg(", "distinct(": "count(DISTINCT "}
+	windowAggregate = regexp.MustCompile(`^(count\(\)|mean\(|distinct\()`)
+)
+
 // aggregate translates a count, sum or aggregate.
 func (c *script) aggregate(s *gstorm.TableStep, in *relation) *relation {
 	need(s, in, s.By...)
@@ -170,9 +180,7 @@ func (c *script) aggregate(s *gstorm.TableStep, in *relation) *relation {
 		items = append(items, syntax.Quote(name))
 	}
 	for i, expression := range expressions[:min(len(expressions), len(s.Fields))] {
-		if expression == "count()" { // as in a window
-			expression = "count(*)"
-		}
+		expression = windowAggregate.ReplaceAllStringFunc(expression, func(call string) string { return inSQL[call] })
 		items = append(items, fmt.Sprintf("(%s\n) AS %s", expression, syntax.Quote(s.Fields[i])))
 	}
 	r := c.view(s, "SELECT %s FROM %s %s", strings.Join(items, ", "), in.name, clause("GROUP BY", s.By))

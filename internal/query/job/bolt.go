@@ -60,6 +60,7 @@ func Definitions() []catalog.Definition {
 			{Name: plan.InlineInputsOption, Type: catalog.Texts, Doc: "with `views`: the component and the stream of each input that it has if it computes these views itself"},
 			{Name: CheckedOption, Type: catalog.Texts, Doc: "columns whose types it checks even if it does not read them, each after the name of its table"},
 			{Name: changeform.Option, Type: catalog.Text, Choices: changeform.Names(), Doc: "for the steps `changes` and `count` of flows: the form in which it emits a result that updates"},
+			{Name: numbersOption, Type: catalog.Texts, Doc: "the columns of undeclared files in which it warns of a text, because their first rows have numbers"},
 			{Name: "stage", Type: catalog.Integer, Doc: "run only the part before this call of a user's function, counted from 1; without it, the part after the last"},
 		},
 		Streams: []catalog.Stream{
@@ -120,7 +121,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		own, _ := replan(statements) // it has worked above
 		_ = readViews(own, views)
 		checkColumns(own, v.Texts(CheckedOption))
-		q := &query{plan: own, stage: own.Stages[number], form: form}
+		q := &query{plan: own, stage: own.Stages[number], form: form, numbers: numberWatch{columns: v.Texts(numbersOption)}}
 		q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context)
 		q.flow.Observe()
 		if stage.Stateful() {
@@ -201,6 +202,7 @@ type query struct {
 	source   *gstorm.Source // of the last tuple
 	input    int            // its number; -1: it is none of the query's
 
+	numbers      numberWatch
 	form         changeform.Form
 	fromSnapshot bool // the last tuple is a row of a snapshot, or derives from one; only kept for a form with events
 
@@ -220,6 +222,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 		return fmt.Errorf("it has %d inputs, and its query reads %d tables", len(task.Sources), len(q.stage.Inputs))
 	}
 	q.sources = task.Sources[:len(q.stage.Inputs)]
+	q.numbers.open(q.stage.Inputs, task.Logger)
 	for i, in := range q.stage.Inputs {
 		var places []int
 		for _, field := range inputFields(in) {
@@ -290,6 +293,9 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		}
 		change.Row = append(change.Row, v)
 	}
+	if q.numbers.columns != nil {
+		q.numbers.note(input, &q.stage.Inputs[input], change.Row)
+	}
 	if q.form.IsEvents() {
 		q.noteSnapshot(input, t, change.Row)
 	}
@@ -299,7 +305,10 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		}
 	}
 	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
-		switch packed.Portable(change.Row[len(change.Row)-1]) {
+		switch operation := packed.Portable(change.Row[len(change.Row)-1]); operation {
+		case nil, "", "insert", "update", "upsert":
+		default:
+			return nil, badtuple.Mark(fmt.Errorf("its operation is %.20q, and not insert, update or delete: convert it with map before table", fmt.Sprint(operation)))
 		case "delete":
 			change.Sign = -1
 		case "truncate":

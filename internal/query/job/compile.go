@@ -58,6 +58,8 @@ type Origin struct {
 	ID string
 	// Options are added to those of the table that the part declares.
 	Options map[string]any
+	// HasOneRow gives that table an empty primary key, which SQL can't write.
+	HasOneRow bool
 }
 
 // originOf returns the origin of an offset; the zero value if the script has none.
@@ -234,6 +236,9 @@ func (c *compiler) statement(s *syntax.Statement) {
 		for _, name := range slices.Sorted(maps.Keys(added)) {
 			s.Table.Options = append(s.Table.Options, syntax.Option{Name: syntax.Name{Text: name, At: s.At}, Value: added[name]})
 		}
+		if c.originOf(s.At).HasOneRow {
+			s.Table.Key = []syntax.Name{}
+		}
 		c.inherit(s.Table)
 		traits = c.traits(s.Table)
 	}
@@ -274,6 +279,12 @@ func (c *compiler) statement(s *syntax.Statement) {
 	}
 	for _, at := range slices.Compact(p.LostOrders) {
 		c.warn(at, "this ORDER BY chooses the rows of a subquery, and the outer query gets them in any order", "repeat it in the outer query, its aggregate or its OVER")
+	}
+	for _, at := range slices.Compact(p.TruncatedShares) {
+		c.warn(at, "this divides integers, so the fraction is cut off, and 1 / 2 is 0", "multiply the dividend by 1.0, and use floor if that is meant")
+	}
+	if p.DropsTies {
+		c.warn(s.At, "the PRIMARY KEY has a rank, so only one of the rows with a tie is kept", "use ROW_NUMBER(), or make the key of the ranked rows the PRIMARY KEY")
 	}
 	if p.RepeatsLocalHour {
 		c.warn(s.At, "the PRIMARY KEY is a local time, so when the clocks go back, one hour's windows overwrite those of the hour before", "make window_start itself the key, and keep the local time in another column")
@@ -350,6 +361,9 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 			own, options["stage"] = fmt.Sprintf("%s.call%d", id, i+1), i+1
 		}
 		c.noteReads(own, stage, p)
+		if numbers := c.sampledNumbers(stage, p); numbers != nil {
+			options[numbersOption] = numbers
+		}
 		if reorders {
 			options[retypedOption] = append([]string{setReorder}, statements...)
 		}

@@ -51,10 +51,17 @@ func replacesFile(t *syntax.Table, p *planner.Plan) bool {
 	return replaces
 }
 
-// warnOfRepeatedKeys names a table in a file that has a key, and gets each row appended. Released jobs rely on that default.
+// warnOfRepeatedKeys names a table in a file that gets each row appended, although it has a key or is a Parquet file of changes. Released jobs rely on that default.
 func (c *compiler) warnOfRepeatedKeys(t *syntax.Table, p *planner.Plan, at int) {
 	o := optionsOf(t)
 	connector := o.connector(t)
+	if connector == "filesystem" {
+		_, o["format"] = o.file(t)
+	}
+	if isParquet := connector == parquet || o["format"] == parquet; isParquet && p.Updating && o[replaceOption] == nil {
+		c.warn(at, "the result updates and "+t.Name.Text+" has no PRIMARY KEY, so its files get each change as a row",
+			"declare the key to keep the current rows, or set '"+replaceOption+"' = 'false' if that is meant")
+	}
 	if isFile := connector == "filesystem" || connector == parquet; isFile && o[replaceOption] == nil && p.RepeatsKeys() {
 		c.warn(at, "rows are appended to the file of "+t.Name.Text+", so it keeps all rows with the same PRIMARY KEY",
 			"set '"+replaceOption+"' = 'true' to keep the latest, or 'false' if that is meant")

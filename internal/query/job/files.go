@@ -3,6 +3,7 @@ package job
 import (
 	"cmp"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,7 +11,9 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/query/sample"
+	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // InFile returns the environment of a script that begins a file.
@@ -103,4 +106,64 @@ func othersNameAll(pattern string, columns []string) bool {
 		return err == nil && countNamed(file, columns) == len(columns)
 	}
 	return len(paths) > 1 && namesAll(paths[1]) && namesAll(paths[len(paths)-1])
+}
+
+// A text such as n/a among the numbers of an undeclared file is a value like any other. It is then the largest one, and the rows that are
+// compared with it fail. Columns of codes have such texts rightly, so a query only warns.
+
+// numbersOption is the option of a bolt sql with the columns of undeclared files whose first rows have numbers.
+const numbersOption = "numbers"
+
+// sampledNumbers returns the value of numbersOption for a stage; nil: it reads no such column.
+func (c *compiler) sampledNumbers(stage *planner.Stage, p *planner.Plan) (columns []string) {
+	for _, in := range stage.Inputs {
+		f := c.files[in.Table]
+		if f == nil || !stage.Stateful() {
+			continue
+		}
+		for i, name := range f.Fields {
+			if _, isText := f.Samples[name].(string); p.Reads(in.Table, i) && (slices.Contains(f.Numbers, name) || !isText && isNumber(f.Samples[name])) {
+				columns = append(columns, name)
+			}
+		}
+	}
+	return columns
+}
+
+func isNumber(sample any) (is bool) {
+	_ = value.Catch(func() { is = value.KindOf(value.Import(sample)).Numeric() }) // a value that can't be read is none
+	return is
+}
+
+// numberWatch warns of the first text in each column of numbersOption.
+type numberWatch struct {
+	columns []string
+	places  [][]int // for each input, of those columns in a row that have had no text
+	log     *slog.Logger
+}
+
+func (w *numberWatch) open(inputs []planner.Input, log *slog.Logger) {
+	w.places, w.log = make([][]int, len(inputs)), log
+	for i, in := range inputs {
+		for place, name := range inputFields(in) {
+			if log != nil && in.Table != nil && in.Table.Inferred && slices.Contains(w.columns, name) {
+				w.places[i] = append(w.places[i], place)
+			}
+		}
+	}
+}
+
+func (w *numberWatch) note(input int, in *planner.Input, row value.Row) {
+	for i, place := range w.places[input] {
+		text, isText := packed.Portable(row[place]).(string)
+		if !isText {
+			continue
+		}
+		if _, isNumeral := value.ParseNumber(text); !isNumeral {
+			w.log.Warn("a column of numbers has a text, which can't be compared with them: declare the column with CREATE TABLE, so that such a row becomes a dead letter",
+				"table", in.Table.Name.Text, "column", inputFields(*in)[place], "text", value.Show(text))
+			w.places[input] = slices.Delete(w.places[input], i, i+1)
+			return
+		}
+	}
 }

@@ -155,6 +155,7 @@ func (p *planner) updatingOver(r *relation, calls []*term, replaced map[string]*
 	for _, t := range calls {
 		written := frame.Text(t.aggregate.over, p.distance)
 		replaced[t.key] = w.add(w.function(t), t.shape.Type, fact(written+t.aggregate.Nulls, strings.TrimSpace(t.text+" "+written), t))
+		replaced[t.key].resultOf = t.aggregate.Op
 		if t.op == "ROW_NUMBER" {
 			w.number = replaced[t.key]
 		}

@@ -229,7 +229,9 @@ func (p *planner) bindCall(e *syntax.Expr, s *scope) *term {
 		syntax.Fail(e.At, "%s needs OVER (PARTITION BY ... ORDER BY ...)", e.Op)
 	}
 	hint := syntax.MeantWord(e.Op, slices.Concat(scalarNames, aggregate.Names()))
-	if hint == "" {
+	if instead := insteadOfDuckDB[e.Op]; instead != "" {
+		hint = ": write " + instead
+	} else if hint == "" {
 		hint = ": CREATE FUNCTION adds one of your own"
 	}
 	syntax.Fail(e.At, "the function %s is not supported%s", e.Op, hint)
@@ -280,4 +282,11 @@ func (p *planner) watermark(e *syntax.Expr, s *scope) *term {
 	})
 	t.volatile, p.ReadsWatermark = true, true
 	return t
+}
+
+// insteadOfDuckDB has what to write for functions of DuckDB.
+var insteadOfDuckDB = map[string]string{
+	"ARG_MAX": "first_value(x ORDER BY y DESC)", "ARG_MIN": "first_value(x ORDER BY y)", "COUNT_IF": "count(*) FILTER (WHERE condition)",
+	"DATE_DIFF": "timestampdiff(DAY, a, b), or b - a for two dates", "STRFTIME": "to_char(t, 'YYYY-MM-DD')",
+	"QUANTILE_CONT": "percentile_cont(0.5) WITHIN GROUP (ORDER BY x)", "TODAY": "current_date", "MEAN": "avg",
 }

@@ -313,6 +313,9 @@ func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, o
 		next.node.About += " of each " + nameColumns(partition)
 	}
 	next.layout, next.updating, next.key, next.version = append(next.layout, rank), updating, nil, nil
+	if ranking != operator.RowNumber {
+		rank.resultOf = "RANK"
+	}
 	if ranking == operator.RowNumber {
 		if next.key = append([]*column{}, partition...); limit > 1 {
 			next.key = append(next.key, rank)

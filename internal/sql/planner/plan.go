@@ -101,6 +101,10 @@ type Plan struct {
 	ZeroSubscripts []int
 	// LostOrders has the offset of each ORDER BY of a subquery that only chooses rows, where their order shows in the result.
 	LostOrders []int
+	// TruncatedShares has the offset of each integer division of two aggregates that is no average.
+	TruncatedShares []int
+	// DropsTies is set if the primary key has a rank that several rows can share.
+	DropsTies bool
 	// RepeatsLocalHour is set if two windows get the same primary key when the clocks go back.
 	RepeatsLocalHour bool
 
@@ -342,6 +346,7 @@ func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
 	if p.Lateness > 0 && tree.Identifies(withRevisedWindows(key, r.node), r.node) { // one bound identifies a window; other plans stay as they were stored
 		p.overwrites = false
 	}
+	p.DropsTies = p.overwrites && slices.ContainsFunc(key, func(c *column) bool { return isResultOf(&term{column: c}, "RANK", "DENSE_RANK") })
 	if r.updating && p.overwrites {
 		r = r.then(&operator.Latest{Key: r.indexes(key), Rows: p.Store.NewTable(), Arrivals: p.Store.NewTable()}, "Upsert by %s", nameColumns(key))
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: names[0].At, Text: "the primary key is not known to be unique in the result, so all of its rows are kept"})

@@ -21,6 +21,8 @@ type column struct {
 	carried int
 	// watermarked is set for the column that WATERMARK FOR names.
 	watermarked bool
+	// resultOf is the window function whose result it is, for warnings. An operator.Top only sets it if rows can have the same rank.
+	resultOf string
 	// rises is set for the column of operator.CurrentTime.
 	rises bool
 	// definition is what computes it; nil: its operator says so. alias is the name of an aggregate. Both are for the logical plan.

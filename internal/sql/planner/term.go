@@ -285,6 +285,29 @@ func (p *planner) refuseIgnored(at int, format string, args ...any) {
 	}
 }
 
+// isResultOf reports whether a term is the result of one of some aggregates or window functions, also after a cast.
+func isResultOf(t *term, functions ...string) bool {
+	switch {
+	case t.aggregate != nil:
+		return slices.Contains(functions, t.aggregate.Op)
+	case t.column != nil && t.column.resultOf != "":
+		return slices.Contains(functions, t.column.resultOf)
+	case t.column != nil && t.column.definition != nil:
+		return isResultOf(t.column.definition, functions...)
+	}
+	return strings.HasPrefix(t.text, "CAST(") && len(t.args) == 1 && isResultOf(t.args[0], functions...)
+}
+
+// isTruncatedShare reports whether a quotient of integers is probably meant as a fraction.
+func isTruncatedShare(dividend, divisor *term) bool {
+	if dividend.shape.Type.Kind != value.Integer || divisor.shape.Type.Kind != value.Integer {
+		return false
+	}
+	isAverage := isResultOf(dividend, "SUM") && isResultOf(divisor, "COUNT")
+	isTotal := func(t *term) bool { return isResultOf(t, "SUM", "COUNT") }
+	return !isAverage && dividend.has(isTotal) && (divisor.has(isTotal) || divisor.subquery != nil)
+}
+
 // scalarCall is apply for a call that the user has written.
 func (p *planner) scalarCall(at int, op string, args []*term) *term {
 	if comparesRows(op, args) && p.corrects("the comparison of rows") {
@@ -298,6 +321,9 @@ func (p *planner) scalarCall(at int, op string, args []*term) *term {
 	}
 	if op == "AT TIME ZONE" && isLocalTime(args[0]) {
 		op = "FROM TIME ZONE"
+	}
+	if op == "/" && isTruncatedShare(args[0], args[1]) {
+		p.TruncatedShares = append(p.TruncatedShares, at)
 	}
 	if op == "[]" && args[0].shape.Type.Kind == value.Any && args[1].shape.Constant && args[1].text == "0" {
 		p.ZeroSubscripts = append(p.ZeroSubscripts, at)

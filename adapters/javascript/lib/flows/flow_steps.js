@@ -58,7 +58,7 @@ class Steps {
 
   /** Returns the steps as the topology description has them. */
   toJSON() {
-    return this.#steps.map(({ op, from, names, types, options = {}, definition, key, at }) => ({
+    return this.#steps.map(({ op, from, names, types, options = {}, definition, key, at, call }) => ({
       op,
       from: from.map((step) => this.#steps.indexOf(step)),
       fields: names.map(String),
@@ -66,9 +66,20 @@ class Steps {
       options: definition?.tasks === undefined ? JSON.parse(wire.dumpOne(options, `the options of ${op}`)) : { fixed_tasks: true },
       component: definition?.id,
       key,
+      code: call && digestOf(call),
       at,
     }));
   }
+}
+
+/**
+ * Returns a digest of a function's source text without whitespace and lines of comments.
+ * @param {Function} call
+ */
+function digestOf(call) {
+  let hash = 0;
+  for (const character of String(call).replace(/^\s*\/\/.*|\s/gm, '')) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;
+  return hash.toString(16);
 }
 
 module.exports = { Steps };

@@ -224,7 +224,7 @@ func (o *output) finish(s *stats.Snapshot) error {
 		if s.State != stats.Finished {
 			return fmt.Errorf("%s is not written, because the query has not read all of its input", o.file)
 		}
-		return o.tables[0].save(o.file)
+		return o.tables[0].save(o.file, o.env.Complain)
 	}
 	for _, t := range o.tables {
 		if err := t.finish(); err != nil {

@@ -32,16 +32,25 @@ func checkOutput(results []job.Result) error {
 	return nil
 }
 
-// save replaces a file by the rows that were kept.
-func (t *table) save(path string) error {
+// save replaces a file by the rows that were kept. warn gets the problems that do not prevent that.
+func (t *table) save(path string, warn func(gstorm.Problems)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	source := &gstorm.Source{Fields: t.names()}
 	options := catalog.Values{"path": path, "format": formatOf(path)}
 	if formatOf(path) == tablefile.Parquet {
-		var columns []string
+		var columns, untyped []string
 		for i, name := range source.Fields {
-			columns = append(columns, syntax.Quote(name)+" "+job.TypeText(t.typeOf(i)))
+			kind := t.typeOf(i)
+			if columns = append(columns, syntax.Quote(name)+" "+job.TypeText(kind)); kind.Kind == value.Any && !kind.Binary {
+				untyped = append(untyped, name)
+			}
+		}
+		if untyped != nil && t.rows.Len() == 0 {
+			warn(gstorm.Problems{{
+				Severity: gstorm.Warning, At: gstorm.Position{File: path}, Hint: "CAST them, so that all exports have the same types",
+				Message: "the result has no rows that would show the types of " + strings.Join(untyped, ", ") + ", so these columns are written as JSON",
+			}})
 		}
 		options["columns"] = strings.Join(columns, ", ")
 	}

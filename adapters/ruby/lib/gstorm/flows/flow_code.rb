@@ -109,10 +109,16 @@ module Gstorm
     def add_persistent_aggregate(step)
       keys = step.fields[0...-1].map { |name| "t0[#{object(name)}]" } # by name, because merged flows may have other fields
       result = call_with_state(step)
-      @lines << "self.value = #{result}" if step.record
-      made = assigned(step, step.record ? "#{result}&.to_h" : result)
-      @lines << "self.value = #{made[0]}" unless step.record
+      made = step.record ? members(step, result) : assigned(step, result)
+      @lines << "self.value = #{step.record ? result : made[0]}"
       follow(step, keys + made)
+    end
+
+    # Returns a variable with the Hash of a Struct. Its members are not converted, because they have no types.
+    def members(step, record)
+      require "gstorm/types/named_row"
+      rows = object(NamedRow.decoder(step.record.members.map { |name| [name.name] }, ->(value) { value&.to_h&.transform_keys(&:name) }))
+      [variable("v")].tap { |(made)| @lines << "#{made} = #{rows}.call(#{record})" }
     end
 
     def add_map_with_state(step)

@@ -51,10 +51,12 @@ module Gstorm
     # The steps in the form of the topology description.
     def to_a
       places = @steps.each_with_index.to_h
+      require "gstorm/flows/code_digest"
       @steps.map do |step|
         options = step.definition&.tasks ? { "fixed_tasks" => true } : step.options
         { "op" => step.op.to_s, "from" => step.from.map { |other| places.fetch(other, -1) }, "fields" => step.names, "options" => options,
-          "types" => (step.types unless step.types.empty?), "component" => step.definition&.id, "key" => step.key, "at" => step.at&.to_h }.compact
+          "types" => (step.types unless step.types.empty?), "component" => step.definition&.id, "key" => step.key, "at" => step.at&.to_h,
+          "code" => CodeDigest.of(step.block, step.negated) }.compact
       end
     end
   end

@@ -35,6 +35,7 @@ module Gstorm
       @fields = fields
       @typed = fields.each_index.select { |place| types.key?(fields[place]) }
       @unwarned = fields.each_index.to_a - @typed
+      @untyped_members = @typed.to_h { |place| [place, untyped_members(types[fields[place]])] }.reject { |_, names| names.empty? }
       @warn = warn
       @bytes = @typed.to_h { |place| [place, Nested.converter(types[fields[place]]) { |type| method(:tagged_bytes) if type == "BYTES" }] }.compact
     end
@@ -68,6 +69,7 @@ module Gstorm
 
     # Returns the values of a tuple as WireValues has to get them. Raises an EmitError.
     def prepare(row)
+      check_members(row) unless @untyped_members.empty?
       row = typed(row) unless @typed.empty?
       row = row.map { |value| Tags.write_decimals(value) } if @tags
       @unwarned.each { |place| check(place, row[place]) unless WireValues.plain?(row[place]) }
@@ -82,6 +84,16 @@ module Gstorm
       row = row.dup
       @typed.each { |place| row[place] = StreamTypes.exact(row[place]) if place < row.size }
       row
+    end
+
+    def untyped_members(type) = type.is_a?(Hash) && type["row"] ? type["row"].filter_map { |name, member| name if member == "ANY" } : []
+
+    def check_members(row)
+      @untyped_members.delete_if do |place, names|
+        member = row[place].is_a?(Hash) && names.find { |name| DECLARED_AS[WireValues::CLASS.bind_call(row[place][name]).name] } or next false
+        @warn.call("the member #{member} of field #{@fields[place]} has no type, so its receivers get a string. Make it a typed field with map first")
+        true
+      end
     end
 
     def check(place, value)
