@@ -85,6 +85,9 @@ type Component struct {
 	Steps []Step `json:"steps,omitempty"`
 	// Fused are the steps that a task runs, once their fields are known.
 	Fused []Step `json:"-"`
+	// KeepsTypes says that a field keeps its type in a map after the component. It is set for what no release has accepted, because flows of
+	// releases get such a field as a string.
+	KeepsTypes bool `json:"-"`
 }
 
 // The types of Implementation.

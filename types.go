@@ -169,5 +169,6 @@ func (t *Topology) declareFieldsByTypes(c *Component, builtins Builtins) {
 	columns := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name != "value" && own.Contains(name) })
 	if len(columns) > 0 && !slices.Equal(columns, Fields{"value"}) {
 		c.Implementation.Options = merged(c.Implementation.Options, map[string]any{"fields": anyOf(columns)})
+		c.KeepsTypes = true
 	}
 }

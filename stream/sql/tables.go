@@ -38,6 +38,9 @@ func (q *tableQueries) settle() {
 		if q.failures[output] = err; err != nil {
 			return false
 		}
+		for i := range components {
+			components[i].KeepsTypes = true
+		}
 		addCompiled(t, components)
 		q.warn(warnings)
 		return true

@@ -227,7 +227,7 @@ class Flow {
   }
 
   /**
-   * @param {Flow} other
+   * @param {any} other a flow; its declared type has no private members
    * @param {string} name
    */
   stateQuery(other, name) {
@@ -239,8 +239,8 @@ class Flow {
   }
 
   /**
-   * @param {Flow} other
-   * @param {{ on: Names | Record<string, string>, within?: number, table?: boolean, left?: boolean, outer?: boolean, lateness?: number }} options
+   * @param {any} other a flow; its declared type has no private members
+   * @param {Omit<import('./index').JoinOptions, 'on'> & { on: Names | object }} options
    */
   join(other, { on, within, table, left, outer, lateness }) {
     const options = { within: within ?? null, table: Boolean(table), left: Boolean(left), lateness, ...(outer && { outer: true }) };

@@ -19,7 +19,7 @@ function members(types, name) {
 }
 
 test('the types name what the packages export', () => {
-  assert.deepEqual(named(read('index.d.ts'), 'function|const'), Object.keys(require('../lib/index.js')).sort());
+  assert.deepEqual(named(read('index.d.ts'), 'function|const|\\{'), Object.keys(require('../lib/index.js')).sort());
   assert.deepEqual(named(read('testing.d.ts'), 'function|class'), Object.keys(require('../lib/testing.js')).sort());
 });
 

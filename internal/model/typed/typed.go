@@ -51,6 +51,16 @@ func Text(t value.Type) string {
 // IsAny reports whether a type says nothing about its values.
 func IsAny(t value.Type) bool { return t.Kind <= value.Null && !t.Binary }
 
+// Kept returns the type of a field that a function makes of one with the same name and the type t. It is "" if JSON has that type, so that
+// the function is free to return another.
+func Kept(t value.Type) string {
+	isOfJSON := !t.Binary && slices.Contains([]value.Kind{value.Boolean, value.Integer, value.Double, value.Text}, t.Kind)
+	if IsAny(t) || isOfJSON {
+		return ""
+	}
+	return Text(t.Loose())
+}
+
 // Row returns the type of an object with these fields, which may repeat; "" if none of them has a type.
 func Row(fields gstorm.Fields, types gstorm.Types) string {
 	if !slices.ContainsFunc(fields, func(name string) bool { return types[name] != "" }) {

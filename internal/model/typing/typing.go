@@ -62,6 +62,7 @@ func (s *settling) settle(c *gstorm.Component) {
 	for _, in := range c.Inputs {
 		if source := s.byID[in.From]; source != nil {
 			s.settle(source)
+			c.KeepsTypes = c.KeepsTypes || source.KeepsTypes
 		}
 	}
 	outline := s.outline(c)
@@ -71,6 +72,7 @@ func (s *settling) settle(c *gstorm.Component) {
 	declared, known := s.inputTypes(c)
 	switch {
 	case len(c.Fused) > 0:
+		keepTypes(c, typed.Common(declared))
 		derive(c, gstorm.DefaultStream, throughSteps(c.Fused, typed.Common(declared)), throughSteps(c.Fused, typed.Common(known)))
 	case strings.HasSuffix(c.ID, "()"): // a function of SQL passes the row on; see spec/sql.md
 		derive(c, gstorm.DefaultStream, typed.Common(declared), nil)
@@ -137,6 +139,21 @@ func renamed(types gstorm.Types, own, declared gstorm.Stream) gstorm.Types {
 		named[name] = types[own.Fields[i]]
 	}
 	return named
+}
+
+// keepTypes declares the fields that a step makes of those with the same names, if gstorm.Component.KeepsTypes is set. types are those of the input.
+func keepTypes(c *gstorm.Component, types gstorm.Types) {
+	for i := range c.Fused {
+		step := &c.Fused[i]
+		if c.KeepsTypes && slices.Contains([]string{"map", "flat_map", "map_with_state"}, step.Op) {
+			kept := gstorm.Types{}
+			for _, name := range step.Fields {
+				kept[name] = typed.Kept(typed.Of(types, name))
+			}
+			step.Types = merged(only(kept, step.Fields.Contains), step.Types)
+		}
+		types = throughSteps(c.Fused[i:i+1], types)
+	}
 }
 
 // throughSteps returns the types behind the steps of a bolt.

@@ -114,18 +114,13 @@ func after(s *gstorm.TableStep, before []column) (columns []column, types gstorm
 	types = gstorm.Types{}
 	maps.Copy(types, s.Types)
 	for _, name := range s.Fields {
-		if place := fields.Index(name); place >= 0 && types[name] == "" && needsType(before[place].Type) {
-			types[name] = typed.Text(before[place].Type.Loose())
+		if place := fields.Index(name); place >= 0 && types[name] == "" && typed.Kept(before[place].Type) != "" {
+			types[name] = typed.Kept(before[place].Type)
 		}
 		columns = append(columns, column{value.Field{Name: name, Type: parseType(s, name, types[name])}, true})
 	}
 	unique(s, namesOf(columns), "map makes rows with other fields")
 	return columns, types
-}
-
-// needsType reports whether values of a type would come back from a function as something else.
-func needsType(t value.Type) bool {
-	return !typed.IsAny(t) && (t.Binary || !slices.Contains([]value.Kind{value.Boolean, value.Integer, value.Double, value.Text}, t.Kind))
 }
 
 func parseType(s *gstorm.TableStep, field, text string) value.Type {

@@ -83,7 +83,7 @@ func fieldsOf(t *gstorm.Topology, spout *gstorm.Component, builtins gstorm.Built
 	alone := *t
 	alone.Components = []gstorm.Component{*spout}
 	alone.SettleBuiltins(builtins) // validation reports its mistakes
-	spout.Implementation.Options = merged(alone.Components[0].Implementation.Options, nil)
+	spout.Implementation.Options, spout.KeepsTypes = merged(alone.Components[0].Implementation.Options, nil), alone.Components[0].KeepsTypes
 	return alone.Components[0].Outputs[gstorm.DefaultStream].Fields
 }
 

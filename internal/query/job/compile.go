@@ -118,6 +118,7 @@ type compiler struct {
 	sources map[*planner.Table]gstorm.Input // of the tables that have a component
 	files   map[*planner.Table]*file        // of those without a declaration
 	former  func(column string) bool        // see file
+	samples map[*planner.Table]*sample.File // of the declared tables in CSV
 	unnamed int
 	reads   map[*planner.Table][]tableRead
 	written []writtenTable
@@ -133,6 +134,7 @@ func compile(text string, env Environment, former func(column string) bool) (*co
 	text = before + text
 	env.At.Line = max(env.At.Line, 1)
 	c := &compiler{script: newScript(text), begin: len(before), Job: &Job{}, env: env, former: former, sources: map[*planner.Table]gstorm.Input{}, files: map[*planner.Table]*file{}}
+	c.samples = map[*planner.Table]*sample.File{}
 	c.reads = map[*planner.Table][]tableRead{}
 	c.catalog.Find, c.catalog.Reorder = c.find, env.Presented
 	c.shown, c.final = env.Presented, env.Final
@@ -267,6 +269,24 @@ func (c *compiler) statement(s *syntax.Statement) {
 	if p.Updating && slices.ContainsFunc(p.Columns, func(f value.Field) bool { return f.Name == Operation }) {
 		syntax.Fail(s.At, "a result that updates gets the field %s, so its column of that name needs another one", Operation)
 	}
+	c.warnOfPlan(s, p)
+	result := Result{Plan: p, Analyzed: s.Analyze, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: hasBoundedInput(p)}
+	switch {
+	case s.Insert != nil:
+		result.Component = c.insert(s, p)
+	case s.View != nil:
+		result.Component = c.materialize(s, p)
+	default:
+		c.unnamed++
+		result.Component = c.run(s, p, fmt.Sprintf("query_%d", c.unnamed))
+		c.add(gstorm.BoltKind, result.Component+PrintSuffix, "file", map[string]any{"path": "-", "format": "json"}, s.At).Inputs = from(result.Component)
+	}
+	c.warnOfEmptyCells(p) // the spouts have sampled their files by now
+	c.Results = append(c.Results, result)
+}
+
+// warnOfPlan names what a query does that its author may not expect.
+func (c *compiler) warnOfPlan(s *syntax.Statement, p *planner.Plan) {
 	for _, state := range p.Unbounded {
 		warning := c.problem(gstorm.Warning, state.At, unboundedState+state.Text)
 		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
@@ -290,18 +310,6 @@ func (c *compiler) statement(s *syntax.Statement) {
 		c.warn(s.At, "the PRIMARY KEY is a local time, so when the clocks go back, one hour's windows overwrite those of the hour before", "make window_start itself the key, and keep the local time in another column")
 	}
 	c.warnOfStamps(s, p)
-	result := Result{Plan: p, Analyzed: s.Analyze, Printed: s.Query != nil, Limited: s.Query != nil && s.Query.Limit != nil, Bounded: hasBoundedInput(p)}
-	switch {
-	case s.Insert != nil:
-		result.Component = c.insert(s, p)
-	case s.View != nil:
-		result.Component = c.materialize(s, p)
-	default:
-		c.unnamed++
-		result.Component = c.run(s, p, fmt.Sprintf("query_%d", c.unnamed))
-		c.add(gstorm.BoltKind, result.Component+PrintSuffix, "file", map[string]any{"path": "-", "format": "json"}, s.At).Inputs = from(result.Component)
-	}
-	c.Results = append(c.Results, result)
 }
 
 // hasBoundedInput reports whether all sources of a plan end.

@@ -241,7 +241,8 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 			return parquet
 		}
 		// Flink's files have no header. If the first row names none of the columns, it is data.
-		if file, err := sample.Look(o.text("path"), format); err == nil && o["header"] == nil {
+		file, err := sample.Look(o.text("path"), format)
+		if c.samples[t] = file; err == nil && o["header"] == nil {
 			o["header"] = countNamed(file, fields) > 0 || othersNameAll(o.text("path"), fields)
 			if o["header"] == false {
 				c.checkFirstRow(t.Name.At, file, fields)

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/query/sample"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
@@ -72,6 +73,27 @@ func (c *compiler) checkFields(at int, f *file) {
 	if field, path := f.ExtraField(f.path); field != "" {
 		c.warn(at, fmt.Sprintf("the column %s of %s is left out, because the first file lacks it", field, path), "declare the columns with CREATE TABLE")
 	}
+}
+
+// warnOfEmptyCells names each test for null that misses the empty cells of a column of text.
+func (c *compiler) warnOfEmptyCells(p *planner.Plan) {
+	for _, test := range slices.Compact(p.NullTests) {
+		if c.hasEmptyTexts(test.Table, test.Column) {
+			c.warn(test.At, fmt.Sprintf("the empty cells of %s are '' and not null, because it is a column of text", test.Column),
+				fmt.Sprintf("write nullif(%s, '')", test.Column))
+		}
+	}
+}
+
+// hasEmptyTexts reports whether the first rows of a table in CSV have an empty cell that is read as a string.
+func (c *compiler) hasEmptyTexts(t *planner.Table, column string) bool {
+	if f := c.files[t]; f != nil {
+		return slices.Contains(f.Sparse, column) && !slices.Contains(f.Guessed, column) && f.declaration(column) == value.Any.String()
+	}
+	isText := slices.ContainsFunc(t.Columns, func(declared syntax.Column) bool {
+		return declared.Name.Text == column && declared.Type.Kind == value.Text
+	})
+	return isText && c.samples[t] != nil && countNamed(&sample.File{Fields: c.samples[t].Sparse}, []string{column}) > 0
 }
 
 // checkFirstRow warns if a row that is read as data looks like a header: a cell has a declared name as a word, or is text above numbers or times.

@@ -34,11 +34,9 @@ func (c *compiler) warnOfStamps(s *syntax.Statement, p *planner.Plan) {
 	}
 	for _, at := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.AtArrival, p.Stamps)))) {
 		const stays = "this reads the time once for each row, so the result does not change as time passes"
-		switch {
-		case !p.Updating && !slices.Contains(p.AtArrival, at): // a column such as loaded_at
-		case !p.Updating:
-			c.warn(at, stays, "write PROCTIME() if that is meant; to let the rows expire, group them by their key and select an aggregate such as count(*)")
-		case slices.Contains(p.AtArrival, at):
+		switch inCondition := slices.Contains(p.AtArrival, at); {
+		case !p.Updating && !inCondition && !slices.Contains(p.Delays, at): // a column such as loaded_at
+		case p.Updating && inCondition:
 			c.warn(at, stays, "write PROCTIME() if that is meant; rows expire before an aggregate without a window, or after the window")
 		default:
 			c.warn(at, stays, "write PROCTIME() if that is meant, or (SELECT now()) for the current time")

@@ -32,6 +32,7 @@ type File struct {
 	First   map[string]any
 	Guessed []string // of a table: value of the option guess. These are Numbers, and the other columns in which an empty cell is null
 	Numbers []string // of a table: columns that have numbers, as in line.Sample
+	Sparse  []string // of a table: columns with an empty cell
 	Decimal string   // of a table: value of the option decimal; "": it is not needed
 }
 
@@ -266,6 +267,9 @@ func lookCSV(path string, text io.Reader) (*File, error) {
 	for _, column := range f.Fields {
 		cells := table.Values(column)
 		f.inferPlain(column, cells)
+		if len(table.Cells[column]) < rows {
+			f.Sparse = append(f.Sparse, column)
+		}
 		if len(cells) < rows && allAre(cells, boolean.MatchString) { // so that the empty ones are null
 			f.Types[column] = value.Boolean.String()
 		}

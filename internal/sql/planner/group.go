@@ -51,6 +51,9 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 		written = []*syntax.Expr{countedRows(e, s)}
 	}
 	a, args := &aggregateCall{Expr: e, arguments: len(written), over: frame.Resolve(e, s.windows)}, p.bindAll(written, s)
+	if e.Op == "COUNT" && len(args) == 1 {
+		p.noteNullTest(e.At, args[0])
+	}
 	var result value.Type
 	if aggregate.Exists(e.Op) {
 		p.checkWithinGroup(e, args)

@@ -56,6 +56,11 @@ func isNow(t *term) bool {
 
 func readsNow(t *term) bool { return t.has(isNow) }
 
+// isDelay reports whether a term is the time between now() and a value of the row.
+func isDelay(t *term) bool {
+	return slices.Contains([]string{"-", "AGE", "TIMESTAMPDIFF"}, t.op) && t.build != nil && readsNow(t) && !t.within(nil)
+}
+
 // isScalar reports whether a term can be computed from one row alone.
 func isScalar(t *term) bool {
 	return !t.has(func(t *term) bool { return t.column == nil && t.build == nil || t.aggregate != nil })

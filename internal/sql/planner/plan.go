@@ -79,6 +79,8 @@ type Plan struct {
 	AtArrival []int
 	// Stamps has the offset of each now() that is read when a row arrives, in a condition or in a value.
 	Stamps []int
+	// Delays has those of Stamps whose distance from a column is computed.
+	Delays []int
 	// ReadsClock is set if an expression has the current time.
 	ReadsClock bool
 	// UsesClock is set if the result depends on such an expression.
@@ -105,11 +107,20 @@ type Plan struct {
 	TruncatedShares []int
 	// DropsTies is set if the primary key has a rank that several rows can share.
 	DropsTies bool
+	// NullTests has the columns of tables that IS NULL, COALESCE or COUNT test as they are.
+	NullTests []NullTest
 	// RepeatsLocalHour is set if two windows get the same primary key when the clocks go back.
 	RepeatsLocalHour bool
 
 	overwrites bool // different rows of the result can replace each other in the sink
 	result     []*column
+}
+
+// NullTest is a call, by its offset, whose result depends on whether a column of a table is null.
+type NullTest struct {
+	At     int
+	Table  *Table
+	Column string
 }
 
 // RepeatsKeys reports whether a result that only appends can have several rows with the primary key of its sink.

@@ -23,6 +23,8 @@ type column struct {
 	watermarked bool
 	// resultOf is the window function whose result it is, for warnings. An operator.Top only sets it if rows can have the same rank.
 	resultOf string
+	// table is the table from which it is read, for warnings; nil: it is computed.
+	table *Table
 	// rises is set for the column of operator.CurrentTime.
 	rises bool
 	// definition is what computes it; nil: its operator says so. alias is the name of an aggregate. Both are for the logical plan.

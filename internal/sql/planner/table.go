@@ -164,7 +164,7 @@ func (p *planner) scan(t *Table, at int) *relation {
 		c := p.newColumn(at, declared.Name.Text, declared.Type, func() {
 			step.Columns[index] = p.owning(declared.Type, reader(index, declared, t.Changes, t.Inferred, &p.Context.Values))
 		})
-		c.definition = field(declared)
+		c.definition, c.table = field(declared), t
 		r.layout, r.scope = append(r.layout, c), append(r.scope, binding{name: c.label, term: p.reference(at, c)})
 		if declared.NotNull {
 			c.need()

@@ -221,6 +221,8 @@ func (p *planner) subexpression(t *term, r *relation, uses map[string]int, commo
 		syntax.Fail(t.at, "%s is not supported on rows that update, because their retractions would get another time: write now() for the current time", t.text)
 	case isNow(t):
 		p.Stamps = append(p.Stamps, t.at)
+	case isDelay(t):
+		p.Delays = append(p.Delays, collect(t.args, isNow)[0].at)
 	case t.aggregate != nil && t.aggregate.over != nil:
 		syntax.Fail(t.at, "OVER is only allowed in SELECT and QUALIFY: filter by it in an outer query")
 	case t.aggregate != nil:
@@ -308,6 +310,16 @@ func isTruncatedShare(dividend, divisor *term) bool {
 	return !isAverage && dividend.has(isTotal) && (divisor.has(isTotal) || divisor.subquery != nil)
 }
 
+// noteNullTest adds a call to Plan.NullTests if its argument is a column of a table.
+func (p *planner) noteNullTest(at int, argument *term) {
+	for c := argument.column; c != nil && c.definition != nil; c = c.definition.column {
+		if c.table != nil {
+			p.NullTests = append(p.NullTests, NullTest{at, c.table, c.label})
+			return
+		}
+	}
+}
+
 // scalarCall is apply for a call that the user has written.
 func (p *planner) scalarCall(at int, op string, args []*term) *term {
 	if comparesRows(op, args) && p.corrects("the comparison of rows") {
@@ -321,6 +333,9 @@ func (p *planner) scalarCall(at int, op string, args []*term) *term {
 	}
 	if op == "AT TIME ZONE" && isLocalTime(args[0]) {
 		op = "FROM TIME ZONE"
+	}
+	if len(args) > 0 && slices.Contains([]string{"IS NULL", "COALESCE", "IFNULL", "NVL"}, op) {
+		p.noteNullTest(at, args[0])
 	}
 	if op == "/" && isTruncatedShare(args[0], args[1]) {
 		p.TruncatedShares = append(p.TruncatedShares, at)

@@ -5,8 +5,8 @@ const { Decimal } = require('./decimal');
 const { decimals } = require('./schema');
 const wire = require('../protocol/wire_values');
 
-// State has no declared types, so it stores a Date, a Decimal or a small BigInt as a tagged object, such as {"__bigint": "5"}. The libraries of all
-// languages have the same tags.
+// State has no declared types, so it stores a Date, a Decimal or a small BigInt as a tagged object, such as {"__bigint": "5"}. The
+// libraries of all languages have the same tags.
 
 const TIMESTAMP = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?)(Z|[-+]\d\d:\d\d)?(\[.+\])?$/;
 
