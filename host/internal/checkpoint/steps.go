@@ -235,7 +235,7 @@ func (c *Coordinator) seal(carry bool) (Gather, error) {
 	}
 	c.attempts.mayEmit = sealed.MayEmit
 	c.Watermarks.NoteBehind(written, c.add)
-	if len(c.changes)+len(sealed.Later) > 0 { // watermarks alone are no reason to write
+	if len(c.changes)+len(sealed.Later) > 0 || c.Watermarks.LacksFloor() { // watermarks alone are no reason to write
 		c.Watermarks.Changes(written, c.add)
 	}
 	c.Tasks.LimitPending(now.Sub(c.sealedAt), c.Interval, c.waited, c.kept)

@@ -142,6 +142,15 @@ func (f *taskFloor) migrate(ended bool) {
 	}
 }
 
+// LacksFloor reports whether a task has to store its first floor, even if nothing else of this worker has changed. Another worker may
+// store the time of a spout, and the next start would then take the bolt for a new one that has missed those rows. k may be nil.
+func (k *Keeper) LacksFloor() bool {
+	hasOtherWorkers := k != nil && k.send != nil
+	return hasOtherWorkers && slices.ContainsFunc(k.bolts, func(b boltClock) bool {
+		return b.floor != nil && b.floor.Revises && !b.floor.Restored && b.floor.stored == late.Floor{}
+	})
+}
+
 // floorChanges calls add if the last checkpoint has another floor of the task.
 func (b *boltClock) floorChanges(now int64, add func(state.Change)) {
 	f := b.floor

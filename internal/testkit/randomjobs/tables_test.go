@@ -232,7 +232,11 @@ func (r *runner) stored() (rows []string, letters map[int]string) {
 				tuple := values[i].(map[string]any)
 				id = cmp.Or(tuple["id"], tuple["other"])
 			}
-			letters[int(id.(float64))] = text(l.Cause)
+			number, isRow := id.(float64)
+			if !isRow {
+				r.Errorf("a result of an earlier step is a dead letter: %s: %s", l.Values, text(l.Cause))
+			}
+			letters[int(number)] = text(l.Cause)
 		} else if c.Component == "result" && c.Value[0] == '[' {
 			var columns []any
 			r.must(json.Unmarshal(c.Value, &columns))
@@ -266,7 +270,7 @@ func batchAnswer(t *testing.T, database duckdb.Database, query string, input []r
 // numbers of tasks. A view equals DuckDB's answer over all of it, less the dead letters, and within the allowed lateness there are none.
 func TestTablesEqualTheBatchAnswer(t *testing.T) {
 	database := duckdb.Start(t)
-	for seed := range seed.Range(cases.Of(*jobs)) {
+	for seed := range seed.Range(cases.Of(*jobs), 6113) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			r, folder := rand.New(rand.NewPCG(uint64(seed), 7)), t.TempDir()
