@@ -70,8 +70,9 @@ func CheckOptions(v catalog.Values, inputs []gstorm.Fields) error {
 type databaseWriter struct {
 	Database
 	changes *Changes
-	// begun has the IDs of the tables that were written since a start with empty state; nil: the run has resumed, or has no checkpoints.
-	begun map[string]bool
+	// begun has the IDs of the tables that were written since a start with empty state; nil: the run has resumed.
+	begun      map[string]bool
+	keepsState bool
 }
 
 // ReadRecord implements broker.RecordWriter.
@@ -94,7 +95,12 @@ func (w *databaseWriter) warnOfOldRows(ctx context.Context, changes []*Change) e
 			return err
 		}
 		w.begun[c.Table.ID] = true
-		if filled && c.Operation == broker.Insert {
+		switch {
+		case !filled || c.Operation != broker.Insert:
+		case !w.keepsState:
+			w.changes.log.Warn("the table has rows before the sink's first batch, and those that this run's result lacks will stay: empty it first, and run the job with --state",
+				slog.String("table", c.Table.ID))
+		default:
 			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: one more run with --rebuild and --write removes them, or --resnapshot for a copy",
 				slog.String("table", c.Table.ID))
 		}
@@ -107,6 +113,9 @@ func (w *databaseWriter) Connect(ctx context.Context, task *gstorm.TaskContext) 
 	_ = w.Close() // the connection has failed
 	if err := w.Database.Connect(ctx, task); err != nil {
 		return err
+	}
+	if w.keepsState = task.Commits; !w.keepsState && task.Tasks == 1 && w.begun == nil && w.changes.values.Bool("changes") {
+		w.begun = map[string]bool{}
 	}
 	return w.changes.Connected(ctx, task)
 }

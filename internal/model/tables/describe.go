@@ -66,7 +66,7 @@ func (g *graph) describeTable(c *gstorm.Component) (lines []string) {
 		table += " by " + strings.Join(key, ", ")
 	}
 	for _, s := range g.resultsOf(c) {
-		if _, isKeyed := SinkKey(s.to); isKeyed {
+		if _, isKeyed := SinkKey(s.to); isKeyed || s.to.Implementation.Options["on_delete"] != nil {
 			lines = append(lines, fmt.Sprintf("%s: %s replaces its rows", table, s.to.ID))
 		} else if has(s.to, trait.Sink) {
 			lines = append(lines, fmt.Sprintf("%s: %s appends each change", table, s.to.ID))

@@ -289,10 +289,17 @@ func (c *compiler) statement(s *syntax.Statement) {
 func (c *compiler) warnOfPlan(s *syntax.Statement, p *planner.Plan) {
 	for _, state := range p.Unbounded {
 		warning := c.problem(gstorm.Warning, state.At, unboundedState+state.Text)
-		if c.catalog.TTL == 0 && !strings.Contains(state.Text, "kept") {
+		if c.catalog.TTL == 0 && !p.FollowsClock && !strings.Contains(state.Text, "kept") {
 			warning.Hint = ttlAdvice
 		}
-		c.Warnings = append(c.Warnings, warning)
+		isOfSameView := func(earlier gstorm.Problem) bool { return earlier.At == warning.At && earlier.Message == warning.Message }
+		if !slices.ContainsFunc(c.Warnings, isOfSameView) {
+			c.Warnings = append(c.Warnings, warning)
+		}
+	}
+	if c.catalog.TTL > 0 && p.FollowsClock {
+		c.warn(s.At, "the time to live also drops the keys of rows that still meet the condition on the current time, so their results begin again",
+			"SET '"+ttlOption+"' = '0 s' before this query, unless its period is shorter")
 	}
 	for _, at := range slices.Compact(p.ZeroSubscripts) {
 		c.warn(at, "[0] is always null, because subscripts count from 1", "write [1], or -> 0, which counts from 0")

@@ -380,6 +380,9 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 	}
 	if trait.OfBolt(connector).Has(trait.Upserts) {
 		delete(o, "once") // for reading
+		if o["table"] == nil && slices.Contains([]string{"postgres", "mysql", "sqlite"}, connector) {
+			o["table"] = t.Name.Text
+		}
 		if t.Key == nil && p.Updating {
 			syntax.Fail(at, "the result updates, so %s needs a PRIMARY KEY by which its rows are replaced and deleted", t.Name.Text)
 		}

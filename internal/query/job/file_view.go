@@ -58,11 +58,15 @@ func (c *compiler) warnOfRepeatedKeys(t *syntax.Table, p *planner.Plan, at int) 
 	if connector == "filesystem" {
 		_, o["format"] = o.file(t)
 	}
-	if isParquet := connector == parquet || o["format"] == parquet; isParquet && p.Updating && o[replaceOption] == nil {
+	if o[replaceOption] != nil {
+		return
+	}
+	isFile, isParquet := connector == "filesystem" || connector == parquet, connector == parquet || o["format"] == parquet
+	switch {
+	case isParquet && p.Updating:
 		c.warn(at, "the result updates and "+t.Name.Text+" has no PRIMARY KEY, so its files get each change as a row",
 			"declare the key to keep the current rows, or set '"+replaceOption+"' = 'false' if that is meant")
-	}
-	if isFile := connector == "filesystem" || connector == parquet; isFile && o[replaceOption] == nil && p.RepeatsKeys() {
+	case isFile && t.Key != nil && (p.Updating || p.RepeatsKeys()):
 		c.warn(at, "rows are appended to the file of "+t.Name.Text+", so it keeps all rows with the same PRIMARY KEY",
 			"set '"+replaceOption+"' = 'true' to keep the latest, or 'false' if that is meant")
 	}

@@ -192,6 +192,10 @@ func (k *keeper) Close(context.Context, *gstorm.Collector) error {
 	if rows, one := k.flow.UnreportedErrors(); rows > 0 {
 		k.log.Warn("the result lacks rows that can't be computed at the moment; the next run reports them unless an update corrects them", "rows", rows, "error", one)
 	}
+	if key := k.flow.SharedKey(); key != nil && !k.Defers() {
+		k.log.Warn("several rows of the result have the same primary key, so the table only has the one that has changed last",
+			"key", value.Show(key), "hint", "add the other columns of GROUP BY to the key, or choose one row by a rank")
+	}
 	return nil
 }
 

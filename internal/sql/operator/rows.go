@@ -2,6 +2,7 @@ package operator
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
@@ -182,7 +183,12 @@ type Latest struct {
 	Key []int
 	// Rows has them by key and arrival, and Arrivals has their keys in Rows by row and arrival.
 	Rows, Arrivals *Table
+
+	contested []string // some keys that got a row while they had one
 }
+
+// mostContested is how many such keys a Latest remembers.
+const mostContested = 16
 
 // Apply implements Operator.
 func (l *Latest) Apply(c *Context, _ int, changes []Change) (result []Change) {
@@ -190,6 +196,9 @@ func (l *Latest) Apply(c *Context, _ int, changes []Change) (result []Change) {
 		key, whole := keyOf(change.Row, l.Key), rowKey(change.Row)
 		if _, before := l.Rows.Last(key, keyed.AfterAll); before != nil {
 			result = append(result, Change{before, -1})
+			if change.Sign > 0 {
+				l.contest(key)
+			}
 		}
 		if change.Sign > 0 {
 			arrival := timeKey(c.Next())
@@ -204,6 +213,39 @@ func (l *Latest) Apply(c *Context, _ int, changes []Change) (result []Change) {
 		}
 	}
 	return result
+}
+
+// contest remembers a key that is about to have several rows. That is often only so for a moment, as during an update.
+func (l *Latest) contest(key string) {
+	if len(l.contested) == mostContested && l.isShared(l.contested[0]) {
+		return
+	}
+	if len(l.contested) == mostContested {
+		l.contested = l.contested[1:]
+	}
+	l.contested = append(l.contested, strings.Clone(key))
+}
+
+// isShared reports whether the first and the last row of a key differ.
+func (l *Latest) isShared(key string) bool {
+	_, first := l.Rows.First(key)
+	_, last := l.Rows.Last(key, keyed.AfterAll)
+	return first != nil && rowKey(first) != rowKey(last)
+}
+
+// SharedKey returns the values of a primary key that has got different rows in this run, and still has them; nil: it knows none.
+func (f *Flow) SharedKey() value.Row {
+	for _, n := range f.nodes {
+		l, is := n.Operator.(*Latest)
+		if !is {
+			continue
+		}
+		if i := slices.IndexFunc(l.contested, l.isShared); i >= 0 {
+			_, row := l.Rows.First(l.contested[i])
+			return arranged(row, l.Key)
+		}
+	}
+	return nil
 }
 
 // TTL forgets the state of keys that have not changed for some processing time. A nil TTL keeps everything.
