@@ -108,9 +108,10 @@ type flowNode struct {
 	id          string      // of its component
 	fused       []*flowNode // the nodes of the bolt that begins with it; nil: it is in the bolt of the node before it
 
-	inQuery  bool      // it is a step over a table, and has no component of its own
-	isOutput bool      // it is the query that emits the rows of the step before it
-	table    *flowNode // the step in a query that has the same rows as a table; nil: there is none so far
+	inQuery   bool      // it is a step over a table, and has no component of its own
+	isOutput  bool      // it is the query that emits the rows of the step before it
+	regrouped bool      // it is in a query, and a library has recorded a grouping before it
+	table     *flowNode // the step in a query that has the same rows as a table; nil: there is none so far
 }
 
 func (n *flowNode) runsCode() bool { return n.label != "" && n.builtin == "" }
@@ -376,7 +377,7 @@ func (p *flowPlanner) fuse() {
 			e := n.inputs[0]
 			n.root, n.Source = e.node.root, cmp.Or(e.node.label, e.node.root)
 			fusible := n.runsCode() && e.node.runsCode() && len(n.inputs) == 1 && e.grouping == "" && !e.late && e.node.followers == 1 && e.node.Layer == n.Layer &&
-				!e.node.converted
+				!e.node.converted && !n.inQuery
 			n.Named = fusible && n.name != "" && first[e.node].id != ""
 			if fusible && !n.Named {
 				first[n] = first[e.node]

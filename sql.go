@@ -69,7 +69,7 @@ func (b *Builder) setFunctionRules(name string, rules errorclass.Rules) *Builder
 func (t *Topology) FunctionBolt(id string) *Component {
 	name, isCall := strings.CutSuffix(id[strings.LastIndexByte(id, '.')+1:], "()")
 	f := t.Functions[name]
-	runsSteps := t.calls != nil && name != "" && slices.ContainsFunc(t.Tables, func(s TableStep) bool { return s.Function == name })
+	runsSteps := f == nil && t.calls != nil && slices.ContainsFunc(t.Tables, func(s TableStep) bool { return s.Function != "" && strings.HasPrefix(name, s.Function) })
 	if f == nil && !runsSteps || !isCall {
 		return nil
 	}
@@ -130,9 +130,11 @@ type TableStep struct {
 	Stream string `json:"stream,omitempty"`
 	// IsOutput says that the step is an output.
 	IsOutput bool `json:"output,omitempty"`
-	// Function names the function of SQL that runs the step together with its neighbours of the same Function; "": it runs no code.
+	// Function is the step's part of the name of the function of SQL that runs it; "": it runs no code.
 	Function string `json:"function,omitempty"`
-	// Config has the settings of the function's bolt.
+	// BeginsFunction says that the step before it has to be in another function.
+	BeginsFunction bool `json:"begins_function,omitempty"`
+	// Config has the step's settings for the function's bolt.
 	Config Config `json:"config,omitempty"`
 	// Tasks is the parallelism that the step asks for; 0: none.
 	Tasks int `json:"tasks,omitempty"`
@@ -168,10 +170,13 @@ func (p *flowPlanner) isOverTables(s Step, from []flowState) bool {
 	case "count":
 		recounts := slices.ContainsFunc(f.edges, func(e flowEdge) bool { n := e.updater(); return n != nil && n.window == nil })
 		return f.isTable() || recounts && !p.stateIsRead
+	case "to":
+		sink := p.t.Component(s.Component)
+		return f.isTable() || sink != nil && sink.Implementation.Name == "file" && sink.Implementation.Options["replace"] != nil
 	case "join":
 		return s.Options["within"] == nil && (s.Options["table"] != true || from[1].isTable())
 	}
-	return f.isTable() && (s.Op == "to" || s.Op != "finals" && slices.Contains(rowSteps, s.Op))
+	return f.isTable() && s.Op != "finals" && slices.Contains(rowSteps, s.Op)
 }
 
 // updater returns the node with a bolt whose results replace each other by a key, and reach the edge through rowSteps and lookups; nil: there is none.
@@ -213,6 +218,7 @@ func (p *flowPlanner) applyToTables(s Step, from []flowState) flowState {
 		}
 	default:
 		last = p.addToQuery(s, inputs...)
+		last.regrouped = len(from) > 0 && from[0].edges[0].grouping != ""
 	}
 	return flowState{edges: []flowEdge{{node: last}}}
 }
@@ -272,6 +278,7 @@ func (p *flowPlanner) tableOf(s Step, n *flowNode) *flowNode {
 	case slices.Contains(rowSteps, n.Op):
 		n.table = p.addToQuery(n.Step, p.tableOf(s, n.inputs[0].node))
 		n.table.concurrency, n.table.errorRules = n.concurrency, n.errorRules
+		n.table.regrouped, n.table.converted = n.inputs[0].grouping != "", n.converted
 	default:
 		updater := flowEdge{node: n}.updater()
 		key := updater.By
@@ -353,12 +360,11 @@ func (p *flowPlanner) takeScript(n *flowNode) {
 }
 
 // notInFunctionNames matches what SQL does not allow in the name of a function.
-var notInFunctionNames = regexp.MustCompile(`^\pN|[^\pL\pN_]+`)
+var notInFunctionNames = regexp.MustCompile(`[^\pL\pN_]+`)
 
 // defineTables sets Topology.Tables.
 func (p *flowPlanner) defineTables() {
-	views, functions := p.t.byID(), map[string]*Component{}
-	places, firsts := map[*flowNode]int{}, map[*flowNode]TableStep{}
+	views, places := p.t.byID(), map[*flowNode]int{}
 	for _, n := range p.nodes {
 		if !n.inQuery && !n.isOutput {
 			continue
@@ -378,26 +384,20 @@ func (p *flowPlanner) defineTables() {
 			left, right := n.sidesOfJoin()
 			s.Options = merged(s.Options, map[string]any{"sides": []any{left, right}})
 		}
-		if slices.ContainsFunc(n.fused, func(step *flowNode) bool { return step.runsCode() && step.Op != "project" }) {
-			s.Function = takeID(functions, notInFunctionNames.ReplaceAllString(n.generatedID(), "_"))
-			s.Config = p.configOfFunction(n)
-			for _, step := range n.fused {
-				firsts[step] = s
-			}
+		if n.runsCode() && n.Op != "project" {
+			s.Function = notInFunctionNames.ReplaceAllString(n.label, "_")
+			s.BeginsFunction, s.Config = n.regrouped || n.inputs[0].node.converted, p.configOfFunction(n)
 		}
-		s.Function, s.Config = firsts[n].Function, firsts[n].Config
 		places[n] = len(p.t.Tables)
 		p.t.Tables = append(p.t.Tables, s)
 	}
 }
 
-// configOfFunction returns the settings of the function that begins with a node.
+// configOfFunction returns TableStep.Config.
 func (p *flowPlanner) configOfFunction(n *flowNode) Config {
 	config := Config{}
-	for _, step := range n.fused {
-		if step.concurrency != nil {
-			config[Concurrency], config[ConcurrencyOrdered] = step.concurrency[Concurrency], true
-		}
+	if n.concurrency != nil {
+		config[Concurrency], config[ConcurrencyOrdered] = n.concurrency[Concurrency], true
 	}
 	if rules := p.errorRulesOf(n); rules != nil {
 		config[ErrorRules] = rules

@@ -66,3 +66,61 @@ func (m *matching) pairStateless(o, n *part) {
 		m.pair(o, n)
 	}
 }
+
+// Queries of flows that only differ in the code of their functions have the same plan, and their ids are numbered by position. The stages
+// of one query also count their calls together. So such a query is paired as a whole, by its sink or by its code.
+
+// pairFlowQueries pairs the queries that have functions of steps in either version. No later stage of the matching pairs what it leaves.
+func (m *matching) pairFlowQueries() {
+	code := map[*part][]string{}
+	for _, parts := range [][]*part{m.stored, m.fresh} {
+		for _, function := range parts {
+			if query := find(parts, lastStage(function.ID)); function.Code != nil && !function.Unused && query != nil {
+				code[query] = append(code[query], function.Code...)
+			}
+		}
+	}
+	isQuery := func(d *part) bool { return d.Kind == queryKind && !d.Unused && d.ID == lastStage(d.ID) }
+	stage := func(tests ...test) {
+		m.unique(isQuery, func(o, n *part) bool {
+			hasSteps := code[o] != nil || code[n] != nil
+			return isQuery(n) && hasSteps && !slices.ContainsFunc(tests, func(passes test) bool { return !passes(o, n) })
+		})
+	}
+	sameID := func(o, n *part) bool { return o.ID == n.ID }
+	sameSink := func(o, n *part) bool { return overlap(o.Downstream, n.Downstream) }
+	sameCode := func(o, n *part) bool { return slices.Equal(code[o], code[n]) }
+	knowsCode := func(o, _ *part) bool { return !slices.Contains(code[o], "") }
+	stage(sameSink, sameID, sameCode)
+	stage(sameSink, sameCode)
+	stage(sameSink)
+	stage(sameID, sameName)
+	stage(sameCode, knowsCode, m.sameMeaning)
+	stage(sameID, func(o, n *part) bool { return sameSink(o, n) || openEnded(o, n) })
+
+	m.settled = map[*part]bool{}
+	for _, o := range m.stored {
+		if query := find(m.stored, lastStage(o.ID)); !o.Unused && query != nil && (code[query] != nil || code[m.next[query]] != nil) {
+			m.pairStage(o, m.next[query])
+			m.settled[o] = m.next[o] == nil
+		}
+	}
+	for _, n := range m.fresh {
+		m.settled[n] = code[find(m.fresh, lastStage(n.ID))] != nil && m.former[n] == nil
+	}
+}
+
+// pairStage pairs a stage or function with that of the same number in the successor of its query, which may be nil.
+func (m *matching) pairStage(o, successor *part) {
+	if successor == nil || m.next[o] != nil {
+		return
+	}
+	stage, _ := splitCall(o.ID)
+	id := successor.ID + callSuffix.FindString(stage)
+	for _, n := range m.fresh {
+		if ofNew, _ := splitCall(n.ID); ofNew == id && n.Kind == o.Kind && m.former[n] == nil {
+			m.pair(o, n)
+			return
+		}
+	}
+}

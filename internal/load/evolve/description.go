@@ -270,7 +270,7 @@ func (d *part) describeBuiltin(p *plan.Plan, options map[string]any) {
 			d.Shape = "query=" + digest(optionsText(options, "sql", "stage"))
 		}
 	case "materialize":
-		by = names(options["key"])
+		by, d.Target = names(options["key"]), targetOf(c, options) // that of a table in a file
 		d.Shape = "fields=" + strings.Join(c.Outputs[gstorm.DefaultStream].Fields, ",")
 	default:
 		d.Label = stepOf(d)

@@ -18,6 +18,7 @@ type matching struct {
 	former        map[*part]*part // of a new part
 	changed       map[*part]bool  // stored parts whose successors have states with another meaning
 	forced        map[*part]bool  // stored parts that the user has paired
+	settled       map[*part]bool  // parts that pairFlowQueries has left without a pair
 	spouts        map[string]string
 	upgrades      map[[2]*part]*job.Upgrade
 }
@@ -36,6 +37,7 @@ func (m *matching) pair(o, n *part) {
 func (m *matching) run() {
 	for _, spouts := range []bool{true, false} {
 		if !spouts {
+			m.pairFlowQueries()
 			m.pairQueries()
 			m.pairCalls()
 		}
@@ -120,7 +122,7 @@ func (m *matching) unique(among func(*part) bool, passes test) (paired []*part) 
 // candidates returns the new parts without a pair that pass a test.
 func (m *matching) candidates(o *part, passes test) (list []*part) {
 	for _, n := range m.fresh {
-		if m.former[n] == nil && passes(o, n) {
+		if m.former[n] == nil && !m.settled[o] && !m.settled[n] && passes(o, n) {
 			list = append(list, n)
 		}
 	}

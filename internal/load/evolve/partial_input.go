@@ -30,13 +30,23 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		if n == nil || n.of == nil || !r.startsEmpty(n.ID) {
 			continue
 		}
-		missesRows := slices.ContainsFunc(r.version.EdgesInto(n.ID), func(e plan.Edge) bool { return !r.isTable(e) && r.hasPast(e.From) })
+		missesRows := r.missesRows(n.ID)
 		if missesRows && n.Kind == queryKind {
 			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, shortName(n.ID))
 		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] {
 			r.warnOfNewStep(n)
 		}
 	}
+}
+
+// missesRows reports whether a component that starts empty lacks rows of earlier runs. A later stage of a query has what the earlier ones load.
+func (r *rebuilding) missesRows(id string) bool {
+	return slices.ContainsFunc(r.version.EdgesInto(id), func(e plan.Edge) bool {
+		if stage, function := splitCall(e.From); function != "" && r.part(stage).keeps() && r.startsEmpty(stage) {
+			return r.missesRows(stage)
+		}
+		return !r.isTable(e) && r.hasPast(e.From)
+	})
 }
 
 // warnOfNewStep says what a step misses that is added to a job with state.

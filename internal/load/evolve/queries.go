@@ -7,7 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/tables"
+	"github.com/gstorm/gstorm/internal/query/changeform"
+	"github.com/gstorm/gstorm/internal/query/flowsql"
 	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 )
@@ -81,10 +85,39 @@ func describeQuery(p *plan.Plan, c *plan.Component) *query {
 			q.Tables = append(q.Tables, table{in.From, in.StreamID(), sourcesOf(p, in.From)})
 		}
 	}
-	if sink := p.Component(resultName(c.ID) + ".sink"); sink != nil {
+	if sink := sinkOf(p, c.ID); sink != nil {
 		q.Target = targetOf(sink, plainOptions(sink.Implementation.Options))
 	}
 	return q
+}
+
+// sinkOf returns the sink of the query that has a stage, or nil. In a flow, that is the component to which a table goes.
+func sinkOf(p *plan.Plan, stage string) *plan.Component {
+	last := p.Component(lastStage(stage))
+	if last == nil {
+		return nil
+	}
+	options := last.Implementation.Options
+	if !slices.ContainsFunc(plan.Names(options["sql"]), flowsql.IsOutput) {
+		return p.Component(resultName(stage) + ".sink")
+	}
+	for from := last; options[changeform.Option] == nil; {
+		i := slices.IndexFunc(p.Components, func(c plan.Component) bool {
+			return !c.RunsQueries() && slices.ContainsFunc(c.Inputs, func(in gstorm.Input) bool { return in.From == from.ID })
+		})
+		if i < 0 {
+			return nil
+		}
+		to := &p.Components[i]
+		if _, isKeyed := tables.SinkKey(&to.Component); isKeyed || to.Implementation.Options["on_delete"] != nil {
+			return to
+		}
+		if !strings.HasPrefix(to.ID, last.ID+".") { // otherwise it makes the keys of Kafka
+			return nil
+		}
+		from = to
+	}
+	return nil
 }
 
 // viewOf returns the materialized view of a query's last stage, or nil.
@@ -181,6 +214,9 @@ func (m *matching) queryDifference(o, n *part) *difference {
 		otherSource(strings.Join(o.Sources, " and "), strings.Join(n.Sources, " and "))
 	}
 	called, calls := functionsOf(m.stored, o), functionsOf(m.fresh, n)
+	if runsSteps := slices.ContainsFunc(slices.Concat(called, calls), flowsql.RunsSteps); runsSteps && changes != nil && !slices.Equal(called, calls) {
+		changes = []string{"a step with a function was added, removed or changed in its fields"} // the plans only show gstorm's text for it
+	}
 	if changes == nil && len(called) == len(calls) && !slices.Equal(called, calls) { // plans only have the names of CREATE FUNCTION
 		changes = append(changes, fmt.Sprintf("it has called %s, and calls %s now", strings.Join(called, ", "), strings.Join(calls, ", ")))
 	}

@@ -75,7 +75,7 @@ func (d *deciding) warnOfFormerRows(o *part) {
 	if hasSameSink := n.Query.Target != "" && n.Query.Target == o.Query.Target; !hasSameSink || d.rebuilds(o) {
 		return
 	}
-	sink := d.version.Component(resultName(n.ID) + ".sink")
+	sink := sinkOf(d.version, n.ID)
 	if _, isKeyed := tables.SinkKey(&sink.Component); !isKeyed || n.Query.Plan.Updating || n.ID != lastStage(n.ID) {
 		return
 	}

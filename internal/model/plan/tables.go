@@ -34,7 +34,8 @@ func (p *Plan) TableInputs(bolt *Component) []eventtime.TableInput {
 	for i, in := range bolt.Inputs {
 		role := p.role(bolt, i)
 		hasOwnTimes := func(c *Component) bool {
-			return c.ToldTime() || c.Kind == gstorm.SpoutKind && (c.HasEventTime() || !c.awaitedAs(role))
+			makesTimes := c.ToldTime() && !c.isOneOf("sql") // a query only has those of its spouts
+			return makesTimes || c.Kind == gstorm.SpoutKind && (c.HasEventTime() || !c.awaitedAs(role))
 		}
 		if role != eventtime.Stream {
 			inputs[i] = eventtime.TableInput{Reloads: p.Component(in.From).reloads, Untimed: !slices.ContainsFunc(p.feeders(in.From), hasOwnTimes)}

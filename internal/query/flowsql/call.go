@@ -14,7 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
-// The fused steps with the user's code are one function. It gets all fields of a row, and returns a list with a list for each resulting
+// Consecutive steps with the user's code are one function. It gets all fields of a row, and returns a list with a list for each resulting
 // row. These have only the fields that the steps make, so the query knows that the others are unchanged.
 
 // callPlan is the value of gstorm.CallSteps.
@@ -46,13 +46,48 @@ func namesOf(columns []column) (names gstorm.Fields) {
 	return names
 }
 
+// chainTo returns the steps of the function that ends with a step. Only this query decides that, so that no other flow changes its state.
+func (c *script) chainTo(last int) []*gstorm.TableStep {
+	chain := []*gstorm.TableStep{&c.steps[last]}
+	for {
+		index := chain[0].From[0]
+		readers := slices.DeleteFunc(slices.Clone(c.used), func(other int) bool { return !slices.Contains(c.steps[other].From, index) })
+		before := &c.steps[index]
+		hasOwnSettings := len(before.Config) > 0 || len(chain[0].Config) > 0
+		if before.Function == "" || chain[0].BeginsFunction || hasOwnSettings || len(readers) > 1 {
+			return chain
+		}
+		chain = slices.Insert(chain, 0, before)
+	}
+}
+
+// stepSuffix ends the name of a function of steps, but for its number, so that it is no function of SQL.
+const stepSuffix = "_step"
+
+// RunsSteps reports whether a name is one that functions of steps have.
+func RunsSteps(function string) bool {
+	return strings.HasSuffix(strings.TrimRight(function, "_0123456789"), stepSuffix)
+}
+
+// functionName returns a name for the function of some steps that the query does not have yet.
+func (c *script) functionName(chain []*gstorm.TableStep) string {
+	var parts []string
+	for _, step := range chain {
+		parts = append(parts, step.Function)
+	}
+	base := strings.Join(parts, "_") + stepSuffix
+	name := base
+	for n := 2; c.functions[name] != nil; n++ {
+		name = fmt.Sprintf("%s_%d", base, n)
+	}
+	return name
+}
+
 // call translates the function that ends with a step.
 func (c *script) call(last int) *relation {
-	chain := []*gstorm.TableStep{&c.steps[last]}
-	for c.steps[chain[0].From[0]].Function == chain[0].Function {
-		chain = slices.Insert(chain, 0, &c.steps[chain[0].From[0]])
-	}
+	chain := c.chainTo(last)
 	s, in := &c.steps[last], c.relation(chain[0].From[0])
+	function := c.functionName(chain)
 	var columns []column
 	var arguments []string
 	for _, field := range in.columns {
@@ -82,11 +117,11 @@ func (c *script) call(last int) *relation {
 		}
 	}
 	text, _ := json.Marshal(p) // it has only strings and numbers
-	c.functions[s.Function] = s.Config.Merge(gstorm.Config{gstorm.CallSteps: string(text)})
-	c.env.Functions = append(c.env.Functions, s.Function)
-	c.generate(chain[0], "CREATE FUNCTION %s AS '%s'", syntax.Quote(s.Function), s.Function)
+	c.functions[function] = s.Config.Merge(gstorm.Config{gstorm.CallSteps: string(text)})
+	c.env.Functions = append(c.env.Functions, function)
+	c.generate(chain[0], "CREATE FUNCTION %s AS '%s'", syntax.Quote(function), function)
 	r := c.view(s, "SELECT %s FROM (SELECT *, %s(%s) AS %s FROM %s)%s WHERE %s IS NOT NULL",
-		strings.Join(items, ", "), s.Function, strings.Join(arguments, ", "), hidden, in.name, rows, row)
+		strings.Join(items, ", "), function, strings.Join(arguments, ", "), hidden, in.name, rows, row)
 	if expands {
 		return r
 	}
@@ -102,12 +137,6 @@ func after(s *gstorm.TableStep, before []column) (columns []column, types gstorm
 	switch s.Op {
 	case "filter", "peek":
 		return before, nil
-	case "project":
-		needIn(s, fields, s.Fields)
-		for _, name := range s.Fields {
-			columns = append(columns, before[fields.Index(name)])
-		}
-		return columns, nil
 	case "each":
 		columns = slices.Clone(before)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
@@ -17,6 +18,11 @@ import (
 
 // target is the name of the table into which an output inserts.
 const target = "flow result"
+
+// IsOutput reports whether a statement is the one that emits the rows of an output.
+func IsOutput(statement string) bool {
+	return strings.HasPrefix(statement, "INSERT INTO "+syntax.Quote(target))
+}
 
 const viewBuiltin = "materialize"
 
