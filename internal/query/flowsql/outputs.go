@@ -136,7 +136,7 @@ func (c *script) toSink(s *gstorm.TableStep, in *relation) *job.Job {
 	if !in.updating && options["replace"] == nil {
 		return c.emit(s, s.ID, in)
 	}
-	if own := declaredKey(sink); own != nil {
+	if own := declaredKey(sink, in.fields()); own != nil {
 		need(s, in, own...)
 		key = own
 	}
@@ -186,12 +186,15 @@ func isFile(options map[string]any) bool {
 }
 
 // declaredKey returns the fields by which the user has a sink replace rows; nil: there are none.
-func declaredKey(sink *gstorm.Component) []string {
+func declaredKey(sink *gstorm.Component, fields []string) []string {
 	if key, isKeyed := tables.SinkKey(sink); isKeyed {
 		return key
 	}
-	if sink.Implementation.Name == "kafka" {
-		return plan.Names(sink.Implementation.Options["key"])
+	switch impl := &sink.Implementation; impl.Name {
+	case "kafka":
+		return plan.Names(impl.Options["key"])
+	case "redis":
+		return job.RedisKey(impl.Options, fields)
 	}
 	return nil
 }

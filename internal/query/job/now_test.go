@@ -40,6 +40,7 @@ var byClock = []string{
 	"WITH p AS (SELECT current_date - 3 AS since) SELECT count(*) FROM a, p WHERE ts >= p.since",
 	"WITH p AS (SELECT now() AS t) SELECT count(*) FROM p JOIN a ON ts >= t - INTERVAL '2 days' AND ts < t",
 	"SELECT count(*) FROM a WHERE ts > (SELECT now() - INTERVAL '2 days')",
+	"SELECT id FROM a WHERE ts > (SELECT now()) - INTERVAL '2 days' AND ts::date IN (SELECT current_date)",
 	"SELECT x.k, count(y.id) FROM changing x LEFT JOIN b y ON x.k = y.k AND y.ts > now() - INTERVAL '2 days' GROUP BY 1",
 	"SELECT x.id, y.id FROM a x FULL JOIN b y ON x.k = y.k AND x.ts > now() - INTERVAL '2 days' AND y.ts < now()",
 	"SELECT x.id, y.id FROM a x LEFT JOIN b y ON x.k = y.k AND greatest(x.ts, y.ts) > now()",
@@ -143,6 +144,7 @@ func TestExpiredRowsAreNotKept(t *testing.T) {
 	for _, condition := range []string{
 		"ts > now() - INTERVAL '7 days'", "ts::date = current_date", "now() - ts < INTERVAL '1 day'", "id > 0 AND ts BETWEEN current_date - 7 AND now()",
 		"v * INTERVAL '1 day' + ts < now() AND ts >= date_trunc('month', now() - INTERVAL '1 month')", "extract(epoch FROM ts) > extract(epoch FROM now()) - 60",
+		"ts > (SELECT now()) - INTERVAL '7 days'",
 	} {
 		q := start(t, draftOf("SELECT count(*) FROM a WHERE "+condition).statements()...)
 		for day := range int64(400) {

@@ -6,20 +6,55 @@ import (
 
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 )
 
 // deleteInRedis gives a sink with a primary key the command for deleted rows, unless the user handles these.
 func (c *compiler) deleteInRedis(o options, p *planner.Plan, at int) {
-	command := plan.Names(o["command"])
-	if o["on_delete"] != nil || readsOperation(command) {
+	command, fields, key := plan.Names(o["command"]), columnNames(p), keyNames(p)
+	if o["on_delete"] != nil {
+		named := fieldsIn(plan.Names(o["on_delete"]), fields)
+		if slices.ContainsFunc(named, func(field string) bool { return !slices.Contains(key, field) }) {
+			syntax.Fail(at, "an update of a column that on_delete names would leave its old entry in Redis: declare PRIMARY KEY (%s)", strings.Join(named, ", "))
+		}
 		return
 	}
-	if inverse := deleteCommand(command, columnNames(p), keyNames(p)); inverse != nil {
+	if readsOperation(command) {
+		return
+	}
+	if inverse := deleteCommand(command, fields, key); inverse != nil {
 		o["on_delete"] = inverse
 		return
 	}
-	c.warn(at, "the command also runs for deleted rows, so Redis does not hold this table",
-		"use SET, HSET, SADD or ZADD with exactly the primary key in the name of the key or member, or set 'on_delete'")
+	hint := "use SET, HSET, SADD or ZADD with exactly the primary key in the name of the key or member, or set 'on_delete'"
+	if fitting := RedisKey(o, fields); len(fitting) > 0 {
+		hint = "declare PRIMARY KEY (" + strings.Join(fitting, ", ") + "), by which the command stores a row"
+	}
+	c.warn(at, "the command also runs for deleted rows, so Redis does not hold this table", hint)
+}
+
+// RedisKey returns those of a row's fields by which a sink redis with some options stores and deletes it; nil: there are none.
+func RedisKey(options map[string]any, fields []string) []string {
+	if options["on_delete"] != nil {
+		return fieldsIn(plan.Names(options["on_delete"]), fields)
+	}
+	command := plan.Names(options["command"])
+	key := fieldsIn(deleteCommand(command, nil, nil), fields)
+	if deleteCommand(command, fields, key) == nil {
+		return nil
+	}
+	return key
+}
+
+// fieldsIn returns those of some fields that the parts of a command name.
+func fieldsIn(parts, fields []string) (named []string) {
+	text := strings.ReplaceAll(strings.Join(parts, " "), "{{", "")
+	for _, field := range fields {
+		if strings.Contains(text, "{"+field+"}") {
+			named = append(named, field)
+		}
+	}
+	return named
 }
 
 func readsOperation(command []string) bool {
@@ -34,8 +69,8 @@ func deleteCommand(command, fields, key []string) []string {
 	}
 	// A place that other fields have a part in would move with an update, and one without the whole key is shared with other rows.
 	isOwn := func(place ...string) bool {
-		text := strings.ReplaceAll(strings.Join(place, " "), "{{", "")
-		return !slices.ContainsFunc(fields, func(field string) bool { return strings.Contains(text, "{"+field+"}") != slices.Contains(key, field) })
+		named := fieldsIn(place, fields)
+		return len(named) == len(key) && !slices.ContainsFunc(named, func(field string) bool { return !slices.Contains(key, field) })
 	}
 	name, target := strings.ToUpper(command[0]), command[1]
 	var members []string

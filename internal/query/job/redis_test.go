@@ -22,3 +22,17 @@ func TestRedisDeletesOnlyWhatBelongsToARow(t *testing.T) {
 		}
 	}
 }
+
+func TestRedisStoresARowByTheFieldsInItsPlace(t *testing.T) {
+	for command, want := range map[string]string{
+		"ZADD top {rank} {id}":       "id",
+		"SADD plan:{plan} {id}":      "id plan",
+		"HSET user:{id} plan {plan}": "id",
+		"HSET users {id} 1 {plan} 2": "",
+		"RPUSH queue {id}":           "",
+	} {
+		if got := strings.Join(RedisKey(map[string]any{"command": strings.Fields(command)}, []string{"id", "plan", "rank"}), " "); got != want {
+			t.Errorf("%s: got %q, want %q", command, got, want)
+		}
+	}
+}

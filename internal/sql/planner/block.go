@@ -62,7 +62,7 @@ func (p *planner) bindSelect(q *syntax.Query, outer *scope, use usage) *block {
 		b.rows = p.assemble(b.from, nil)
 	}
 	if !late || use != asLateral {
-		b.where = append(b.where, p.condition(sel.Where, s, "WHERE")...)
+		b.where = append(b.where, p.condition(p.withoutClockSubqueries(sel.Where), s, "WHERE")...)
 	}
 	if closed && !late {
 		var own []*term
@@ -71,7 +71,7 @@ func (p *planner) bindSelect(q *syntax.Query, outer *scope, use usage) *block {
 	}
 	p.bindClauses(b, &scope{bindings: s.bindings, outer: outer, windows: sel.Windows})
 	if late && use == asLateral {
-		b.where = append(b.where, p.condition(sel.Where, s, "WHERE")...)
+		b.where = append(b.where, p.condition(p.withoutClockSubqueries(sel.Where), s, "WHERE")...)
 	}
 	return b
 }

@@ -177,7 +177,9 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 			}
 		}
 	} else if next.updating = r.updating || len(calls) > 0; len(keys) > 0 {
-		step.TTL = p.ttl(at, "GROUP BY or DISTINCT without a window keeps a row for each key")
+		if p.catalog.TTL > 0 || !allRowsExpire(r.node) {
+			step.TTL = p.ttl(at, "GROUP BY or DISTINCT without a window keeps a row for each key")
+		}
 	} else if about = "Aggregate"; slices.ContainsFunc(calls, func(t *term) bool {
 		_, grows := aggregate.UsesTable(t.aggregate.function)
 		return grows || t.aggregate.Distinct

@@ -16,6 +16,7 @@ type notes struct {
 	layout   []*column
 	key      []*column
 	updating bool
+	expires  bool  // it is a join with the clock that retracts each row in time
 	untimed  bool  // it makes windows without a watermark
 	unsorted *term // the beginning of an ORDER BY that its rows ignore; nil: there is none
 	chosenBy *term // the first term of an ORDER BY that has chosen its rows, but does not sort them

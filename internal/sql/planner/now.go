@@ -76,6 +76,50 @@ func (p *planner) followsClock(r *relation, conditions []*term) bool {
 	return reads != nil
 }
 
+// withoutClockSubqueries returns a WHERE, which may be nil, with now() in place of each (SELECT now()) that bounds a value, if both follow
+// the clock. Only the plain form drops the rows below its bound.
+func (p *planner) withoutClockSubqueries(e *syntax.Expr) *syntax.Expr {
+	switch {
+	case e == nil || !p.expires:
+		return e
+	case e.Kind == syntax.Subquery && selectsOnlyTime(e.Query):
+		return e.Query.Select.Items[0].Expr
+	case e.Kind != syntax.Call || !slices.Contains([]string{"AND", "<", "<=", ">", ">=", "BETWEEN", "+", "-"}, e.Op):
+		return e
+	}
+	plain := *e
+	plain.Args = nil
+	for _, arg := range e.Args {
+		plain.Args = append(plain.Args, p.withoutClockSubqueries(arg))
+	}
+	return &plain
+}
+
+// selectsOnlyTime reports whether a query is one value that is computed from the current time and constants.
+func selectsOnlyTime(q *syntax.Query) bool {
+	s := q.Select
+	if s == nil || len(s.Items) != 1 || s.From != nil || s.Where != nil || s.Qualify != nil || aggregated(s) || q.Limit != nil {
+		return false
+	}
+	readsTime, readsMore := false, false
+	s.Items[0].Expr.Walk(func(e *syntax.Expr) bool {
+		isTime := slices.Contains([]string{"NOW", "CURRENT_TIMESTAMP", "CURRENT_DATE"}, e.Op)
+		isArithmetic := e.Kind == syntax.Literal || slices.Contains([]string{"+", "-", "CAST"}, e.Op)
+		readsTime, readsMore = readsTime || isTime, readsMore || !isTime && !isArithmetic
+		return true
+	})
+	return readsTime && !readsMore
+}
+
+// allRowsExpire reports whether a lower bound by the clock retracts each row of a node in time.
+func allRowsExpire(n *operator.Node) bool {
+	switch n.Operator.(type) {
+	case *operator.Project, *operator.Filter, *operator.Check:
+		return len(n.Inputs) == 1 && allRowsExpire(n.Inputs[0])
+	}
+	return notesOf(n).expires
+}
+
 // currentTime returns a table with one row, and changes terms so that they read the time from it.
 func (p *planner) currentTime(terms []*term) *relation {
 	reads := collect(terms, isNow)
@@ -123,7 +167,8 @@ func (p *planner) joinClock(r *relation, terms []*term, filters bool) *relation 
 	}
 	next.node = p.joinNode(step, "Join", r, clock, on)
 	next.node.Optional = true
-	if !isOneRow(r) && !slices.ContainsFunc(on, func(t *term) bool { return p.floorOf(t, r, clock) != nil }) {
+	notesOf(next.node).expires = slices.ContainsFunc(on, func(t *term) bool { return p.floorOf(t, r, clock) != nil })
+	if !isOneRow(r) && !notesOf(next.node).expires {
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: parts[0].at, Text: "all rows are kept to follow the current time, except by a condition like ts > now() - INTERVAL '7 days'"})
 	}
 	return &next
