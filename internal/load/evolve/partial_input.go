@@ -36,6 +36,19 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] {
 			r.warnOfNewStep(n)
 		}
+		r.warnOfReturn(n)
+	}
+}
+
+// warnOfReturn names a query that starts empty, although one that was removed earlier has written its sink.
+func (r *rebuilding) warnOfReturn(n *part) {
+	if n.Query == nil || n.Query.Target == "" || n.ID != lastStage(n.ID) || r.branch[n.ID] || !n.Query.Plan.Updating {
+		return
+	}
+	hasWritten := func(o *part) bool { return o.Unused && o.Query != nil && o.Query.Target == n.Query.Target }
+	if slices.ContainsFunc(r.parts, hasWritten) {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the sink of %s has rows of an earlier version, and keeps those that the result lacks now: %s deletes them",
+			n.ID, rebuildChoice(shortName(n.ID))))
 	}
 }
 

@@ -27,6 +27,9 @@ type TypedInput struct {
 func (p *Plan) findTypedInputs() {
 	for i := range p.Components {
 		c := &p.Components[i]
+		if c.isOneOf("materialize") && c.Implementation.Options["path"] != nil {
+			continue // a query has converted its rows, and the deletes of a rebuild fit no type
+		}
 		for k, in := range c.Inputs {
 			stream := p.Component(in.From).Outputs[in.StreamID()]
 			types := typed.OfInput(stream, c.Reads)
