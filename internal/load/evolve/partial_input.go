@@ -36,19 +36,35 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] {
 			r.warnOfNewStep(n)
 		}
-		r.warnOfReturn(n)
+		if row.Plan == IsNew {
+			r.warnOfReturn(n)
+			r.refuseOverwrite(n)
+		}
 	}
 }
 
-// warnOfReturn names a query that starts empty, although one that was removed earlier has written its sink.
+// warnOfReturn names a query that starts empty, although an earlier one has written its sink.
 func (r *rebuilding) warnOfReturn(n *part) {
 	if n.Query == nil || n.Query.Target == "" || n.ID != lastStage(n.ID) || r.branch[n.ID] || !n.Query.Plan.Updating {
 		return
 	}
-	hasWritten := func(o *part) bool { return o.Unused && o.Query != nil && o.Query.Target == n.Query.Target }
-	if slices.ContainsFunc(r.parts, hasWritten) {
+	hasWritten := func(o *part) bool { return o.Query != nil && o.Query.Target == n.Query.Target }
+	if slices.ContainsFunc(r.inv.storedParts(r.parts), hasWritten) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the sink of %s has rows of an earlier version, and keeps those that the result lacks now: %s deletes them",
 			n.ID, rebuildChoice(shortName(n.ID))))
+	}
+}
+
+// refuseOverwrite refuses a new table in a file that would replace the rows which a sink has appended there by only those of new input.
+func (r *rebuilding) refuseOverwrite(n *part) {
+	if n.Kind != viewKind || n.Target == "" {
+		return
+	}
+	query := n.of.Inputs[0].From
+	hasAppended := func(o *part) bool { return o.Kind == sinkKind && o.Target == n.Target }
+	getsAllRows := r.branch[query] || r.updates(query) && !r.startsEmpty(query) || !r.hasPast(query)
+	if !getsAllRows && slices.ContainsFunc(r.inv.storedParts(r.parts), hasAppended) {
+		r.refuse("%s would replace the rows in its file by only those of new input: add %s, or give it another path", n.ID, rebuildChoice(n.ID))
 	}
 }
 

@@ -120,6 +120,12 @@ func sinkOf(p *plan.Plan, stage string) *plan.Component {
 	return nil
 }
 
+// emitsChanges reports whether a part of the new version is the query of a step changes.
+func emitsChanges(n *part) bool {
+	form, _ := n.of.Implementation.Options[changeform.Option].(string)
+	return n.ID == lastStage(n.ID) && changeform.Form(form).IsEvents()
+}
+
 // viewOf returns the materialized view of a query's last stage, or nil.
 func viewOf(parts []*part, q *part) *part {
 	if v := find(parts, resultName(q.ID)); v != nil && v.Kind == viewKind && queryOf(parts, v) == q {
@@ -214,8 +220,10 @@ func (m *matching) queryDifference(o, n *part) *difference {
 		otherSource(strings.Join(o.Sources, " and "), strings.Join(n.Sources, " and "))
 	}
 	called, calls := functionsOf(m.stored, o), functionsOf(m.fresh, n)
-	if runsSteps := slices.ContainsFunc(slices.Concat(called, calls), flowsql.RunsSteps); runsSteps && changes != nil && !slices.Equal(called, calls) {
-		changes = []string{"a step with a function was added, removed or changed in its fields"} // the plans only show gstorm's text for it
+	if runsSteps := slices.ContainsFunc(slices.Concat(called, calls), job.RunsSteps); runsSteps && changes != nil {
+		if !slices.Equal(called, calls) || slices.ContainsFunc(changes, flowsql.ShowsCalls) {
+			changes = []string{"a step with a function was added or removed, or gets or makes other fields"}
+		}
 	}
 	if changes == nil && len(called) == len(calls) && !slices.Equal(called, calls) { // plans only have the names of CREATE FUNCTION
 		changes = append(changes, fmt.Sprintf("it has called %s, and calls %s now", strings.Join(called, ", "), strings.Join(calls, ", ")))

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/state"
 )
@@ -116,7 +115,7 @@ func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference
 	case last == nil:
 	case viewOf(d.fresh, last) != nil:
 		target, rebuilds, resets = "the view", "the view is corrected", "the view loses its rows"
-	case changeform.Form(fmt.Sprint(last.of.Implementation.Options[changeform.Option])).IsEvents():
+	case emitsChanges(last):
 		rebuilds = "it emits no changes of that history, so let the former version catch up first"
 		resets = "it takes the next change of each row for an insert"
 	case last.Query != nil && last.Query.Plan.Updating:

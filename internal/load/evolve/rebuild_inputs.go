@@ -159,6 +159,9 @@ func (r *rebuilding) check(id string) {
 	for _, reason := range r.traitsOf(id).Volatile {
 		r.doubt("%s %s", id, reason)
 	}
+	if emitsChanges(n) && slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool { return r.part(spout).of.CapturedTables() != nil }) {
+		r.doubt("%s is computed from a new snapshot, so it emits none of the changes that the job has not read yet", id)
+	}
 	looksUp := n.Kind == "join" && len(r.version.AwaitedTables(id)) > 0
 	switch {
 	case n.Kind == queryKind:

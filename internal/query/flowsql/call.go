@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -61,13 +62,8 @@ func (c *script) chainTo(last int) []*gstorm.TableStep {
 	}
 }
 
-// stepSuffix ends the name of a function of steps, but for its number, so that it is no function of SQL.
-const stepSuffix = "_step"
-
-// RunsSteps reports whether a name is one that functions of steps have.
-func RunsSteps(function string) bool {
-	return strings.HasSuffix(strings.TrimRight(function, "_0123456789"), stepSuffix)
-}
+// ShowsCalls reports whether a message about a plan has the text by which a query calls steps, which the user has not written.
+func ShowsCalls(message string) bool { return strings.Contains(message, strings.Trim(hidden, "`")) }
 
 // functionName returns a name for the function of some steps that the query does not have yet.
 func (c *script) functionName(chain []*gstorm.TableStep) string {
@@ -75,7 +71,7 @@ func (c *script) functionName(chain []*gstorm.TableStep) string {
 	for _, step := range chain {
 		parts = append(parts, step.Function)
 	}
-	base := strings.Join(parts, "_") + stepSuffix
+	base := strings.Join(parts, "_") + job.StepSuffix
 	name := base
 	for n := 2; c.functions[name] != nil; n++ {
 		name = fmt.Sprintf("%s_%d", base, n)

@@ -203,6 +203,7 @@ type query struct {
 	input    int            // its number; -1: it is none of the query's
 
 	numbers      numberWatch
+	offsets      offsetWatch
 	form         changeform.Form
 	fromSnapshot bool // the last tuple is a row of a snapshot, or derives from one; only kept for a form with events
 
@@ -223,6 +224,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 	}
 	q.sources = task.Sources[:len(q.stage.Inputs)]
 	q.numbers.open(q.stage.Inputs, task.Logger)
+	q.offsets.open(q, task.Logger)
 	for i, in := range q.stage.Inputs {
 		var places []int
 		for _, field := range inputFields(in) {
@@ -303,6 +305,9 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		if err := converter.Values(change.Row); err != nil {
 			return nil, badtuple.Mark(err)
 		}
+	}
+	if q.offsets.places != nil {
+		q.offsets.note(input, &q.stage.Inputs[input], change.Row)
 	}
 	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
 		switch operation := packed.Portable(change.Row[len(change.Row)-1]); operation {

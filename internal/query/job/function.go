@@ -2,15 +2,20 @@ package job
 
 import (
 	"fmt"
+	"log/slog"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/errorclass"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // functionConfig returns the settings for the options of CREATE FUNCTION; nil: there are none.
@@ -68,4 +73,48 @@ func (t *callTuple) of(row []any, reuse bool) []any {
 		t.values[0] = nil
 	}
 	return t.values[:]
+}
+
+// StepSuffix ends the name of a function that runs steps of a flow, but for its number.
+const StepSuffix = "_step"
+
+// RunsSteps reports whether a name is that of such a function.
+func RunsSteps(function string) bool {
+	return strings.HasSuffix(strings.TrimRight(function, "_0123456789"), StepSuffix)
+}
+
+// localTime matches the end of a converted time that is not in UTC.
+var localTime = regexp.MustCompile(`[-+]\d\d:\d\d$`)
+
+// offsetWatch warns of the first time that loses its offset before it reaches steps of a flow. Steps over events get that offset.
+type offsetWatch struct {
+	places [][]int // for each input, of the timestamps in a row; nil: it watches none
+	log    *slog.Logger
+}
+
+// open has it watch the inputs of a query that has such steps, or emits its changes as events.
+func (w *offsetWatch) open(q *query, log *slog.Logger) {
+	callsSteps := slices.ContainsFunc(q.plan.Stages, func(s *planner.Stage) bool { return s.Call != nil && RunsSteps(s.Call.Name.Text) })
+	if w.log = log; log == nil || !callsSteps && !q.form.IsEvents() {
+		return
+	}
+	w.places = make([][]int, len(q.stage.Inputs))
+	for i, in := range q.stage.Inputs {
+		for place, name := range inputFields(in) {
+			if in.Table != nil && typed.Of(q.sources[i].Types, name).Kind == value.TimestampKind {
+				w.places[i] = append(w.places[i], place)
+			}
+		}
+	}
+}
+
+func (w *offsetWatch) note(input int, in *planner.Input, row value.Row) {
+	for _, place := range w.places[input] {
+		if text, _ := packed.Portable(row[place]).(string); !strings.HasSuffix(text, "Z") && localTime.MatchString(text) {
+			w.log.Warn("a table has its times in UTC, so a function or a step after changes does not get this offset: convert the time to your zone before you take its day or hour",
+				"table", in.Table.Name.Text, "field", inputFields(*in)[place], "time", text)
+			w.places = nil
+			return
+		}
+	}
 }

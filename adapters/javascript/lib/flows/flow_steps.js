@@ -1,6 +1,7 @@
 'use strict';
 
 const position = require('../diagnostics/position');
+const { digestOf } = require('./code_digest');
 const wire = require('../protocol/wire_values');
 
 /** @import { Definition } from '../describe/definition' */
@@ -66,20 +67,10 @@ class Steps {
       options: definition?.tasks === undefined ? JSON.parse(wire.dumpOne(options, `the options of ${op}`)) : { fixed_tasks: true },
       component: definition?.id,
       key,
-      code: call && digestOf(call),
+      code: call && digestOf(call, at?.file),
       at,
     }));
   }
-}
-
-/**
- * Returns a digest of a function's source text without whitespace and lines of comments.
- * @param {Function} call
- */
-function digestOf(call) {
-  let hash = 0;
-  for (const character of String(call).replace(/^\s*\/\/.*|\s/gm, '')) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;
-  return hash.toString(16);
 }
 
 module.exports = { Steps };

@@ -100,6 +100,8 @@ class Step:
 
 def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
     """Returns steps in the form of the topology description. env selects a parallelism. Raises ProblemsError."""
+    from gostorm.flows.code_digest import digest
+
     places = {step: place for place, step in enumerate(steps)}
     layers = list(dict.fromkeys(step.owner for step in steps))
     found = []
@@ -114,26 +116,10 @@ def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
             "fields": list(map(str, step.names)), "options": convert(options, f"the options of {step.kind}"),
             "component": spec and spec.name, "key": step.key, "layer": layers.index(step.owner),
             "types": type_texts({**step.annotated_types, **step.types}), "reads": type_texts(step.reads),
-            "code": _digest(step.function), "takes": step.takes(), "at": step.at and step.at.to_dict(),
+            "code": digest(step.function), "takes": step.takes(), "at": step.at and step.at.to_dict(),
         }
         found.append({key: value for key, value in written.items() if value is not None})
     return found
-
-
-def _digest(function: Any) -> str | None:
-    """Returns a digest of a function's source text without whitespace and lines of comments. A lambda has all of its lines from
-    the first lambda on. None: the text is not known."""
-    code = getattr(function, "__code__", None)
-    if code is None:
-        return None
-    from dis import findlinestarts
-    from linecache import getline
-    from zlib import crc32
-
-    last = max((line or 0 for _, line in findlinestarts(code)), default=0)
-    lines = [getline(code.co_filename, number) for number in range(code.co_firstlineno, max(last, code.co_firstlineno) + 1)]
-    text = "".join("".join(line.split()) for line in lines if not line.lstrip().startswith("#"))
-    return f"{crc32(text[text.find('lambda') if code.co_name == '<lambda>' else 0:].encode()):x}" if text else None
 
 
 def complete(topology: type[Topology]) -> None:

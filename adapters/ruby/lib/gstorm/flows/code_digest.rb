@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 module Gstorm
-  # Digests the source text of blocks, so that gstorm notices an edit of a step over a table.
+  # Digests the source text of blocks and the plain values that they name, so that gstorm notices an edit of a step over a table.
   module CodeDigest
     # Returns nil if the text is not known. Whitespace and lines with only a comment do not count.
     def self.of(block, negated)
@@ -14,7 +14,33 @@ module Gstorm
       lines[-1] = lines[-1][0, to]
       lines[0] = lines[0][from..].to_s
       require "zlib"
-      Zlib.crc32("#{negated}#{lines.grep_v(/\A\s*#/).join.gsub(/\s+/, "")}").to_s(16)
+      text = lines.grep_v(/\A\s*#/).join
+      parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values_in(text, block).select { |value| plain?(value) }.map(&:inspect)]
+      parts.reduce(0) { |crc, part| Zlib.crc32(part, crc) }.to_s(16)
     end
+
+    # Returns the values of the outer variables and constants in the text of a block. It autoloads none.
+    def self.values_in(text, block)
+      scope = block.binding
+      modules = [*scope.eval("Module.nesting"), Object]
+      text.scan(/(?<![.:\w])[A-Za-z_]\w*/).uniq.map do |name|
+        next (scope.local_variable_get(name) if scope.local_variables.include?(name.to_sym)) unless name.match?(/\A[A-Z]/)
+
+        modules.find { |owner| owner.const_defined?(name, false) && !owner.autoload?(name) }&.const_get(name)
+      end
+    rescue ArgumentError # a method as a block may have no binding
+      []
+    end
+
+    # Whether a value is small, and is inspected in the same way by each process.
+    def self.plain?(value, depth = 0)
+      case value
+      when Numeric, String, Symbol, Regexp, true, false then true
+      when Range then plain?(value.begin || value.end)
+      when Array, Hash then depth < 4 && value.size <= 1000 && value.all? { |item| plain?(item, depth + 1) }
+      else false
+      end
+    end
+    private_class_method :values_in, :plain?
   end
 end
