@@ -498,7 +498,7 @@ func (b *Builder) mistake(at Position, message string) {
 func (b *Builder) addFlows(t *Topology) {
 	t.Components, t.Problems = slices.Clone(t.Components), slices.Clone(t.Problems)
 	if t.planFlows(); t.Tables != nil {
-		t.calls = maps.Clone(b.calls)
+		t.StepCalls = maps.Clone(b.calls)
 	}
 	for i := len(b.topology.Components); i < len(t.Components); i++ {
 		c := &t.Components[i]

@@ -122,13 +122,15 @@ func TestConcurrencyIsOnlyForBolts(t *testing.T) {
 
 func TestMistakesInFlows(t *testing.T) {
 	for want, build := range map[string]func(*gstorm.Builder){
-		"project: there is no field txt, did you mean text?":      func(b *gstorm.Builder) { posts(b).Project("txt") },
-		"each: there is a field text already":                     func(b *gstorm.Builder) { posts(b).Each(same, "text") },
-		"map needs the names of its fields":                       func(b *gstorm.Builder) { posts(b).Map(same) },
-		"map needs a function":                                    func(b *gstorm.Builder) { posts(b).Map(nil, "a") },
-		"sum needs a window":                                      func(b *gstorm.Builder) { posts(b).Sum("text", "text") },
+		"project: there is no field txt, did you mean text?": func(b *gstorm.Builder) { posts(b).Project("txt") },
+		"each: there is a field text already":                func(b *gstorm.Builder) { posts(b).Each(same, "text") },
+		"map needs the names of its fields":                  func(b *gstorm.Builder) { posts(b).Map(same) },
+		"map needs a function":                               func(b *gstorm.Builder) { posts(b).Map(nil, "a") },
+		"outer is for a join of two tables": func(b *gstorm.Builder) {
+			p := posts(b)
+			p.Join(p, gstorm.Joining{On: []string{"user"}, Within: time.Second, Outer: true})
+		},
 		"count has one result for all tuples":                     func(b *gstorm.Builder) { posts(b).GroupBy("user").Filter(all).Count("n") },
-		"top needs a window":                                      func(b *gstorm.Builder) { posts(b).Top(3, "text") },
 		"top: there is no field txt, did you mean text?":          func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Top(3, "txt") },
 		"map can't follow a window":                               func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Map(same, "n") },
 		"persistent_aggregate can't follow a window":              func(b *gstorm.Builder) { gstorm.PersistentAggregate(posts(b).TumblingWindow(time.Second), "n", sizes) },
@@ -157,8 +159,11 @@ func TestMistakesInFlows(t *testing.T) {
 		"persistent_aggregate would get each window":              func(b *gstorm.Builder) { gstorm.PersistentAggregate(early(b), "n", sizes) },
 		"Aggregate takes pairs":                                   func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Aggregate("n") },
 		"the merged flows have different fields: user, text; n":   func(b *gstorm.Builder) { p := posts(b); p.Merge(p.Map(same, "n")).Filter(all) },
-		"a merged flow can't be joined":                           func(b *gstorm.Builder) { p := posts(b); p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}}) },
-		"join uses a flow of another topology":                    func(b *gstorm.Builder) { posts(b).Join(posts(gstorm.NewBuilder("other")), gstorm.Joining{}) },
+		"a merged flow can't be joined": func(b *gstorm.Builder) {
+			p := posts(b)
+			p.Join(p.Merge(p), gstorm.Joining{On: []string{"user"}, Within: time.Second})
+		},
+		"join uses a flow of another topology": func(b *gstorm.Builder) { posts(b).Join(posts(gstorm.NewBuilder("other")), gstorm.Joining{}) },
 	} {
 		b := gstorm.NewBuilder("t")
 		build(b)

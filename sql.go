@@ -69,12 +69,12 @@ func (b *Builder) setFunctionRules(name string, rules errorclass.Rules) *Builder
 func (t *Topology) FunctionBolt(id string) *Component {
 	name, isCall := strings.CutSuffix(id[strings.LastIndexByte(id, '.')+1:], "()")
 	f := t.Functions[name]
-	runsSteps := f == nil && t.calls != nil && slices.ContainsFunc(t.Tables, func(s TableStep) bool { return s.Function != "" && strings.HasPrefix(name, s.Function) })
+	runsSteps := f == nil && t.StepCalls != nil && slices.ContainsFunc(t.Tables, func(s TableStep) bool { return s.Function != "" && strings.HasPrefix(name, s.Function) })
 	if f == nil && !runsSteps || !isCall {
 		return nil
 	}
 	newBolt := func() Bolt { return functionBolt(f) }
-	if calls := t.calls; runsSteps {
+	if calls := t.StepCalls; runsSteps {
 		newBolt = func() Bolt { return &stepsBolt{calls: calls} }
 	}
 	return &Component{
@@ -123,7 +123,7 @@ func (f functionBolt) Execute(_ context.Context, t *Tuple, out *Collector) error
 // Deprecated: only for gstorm's implementation.
 type TableStep struct {
 	// Step has indexes of Topology.Tables in From.
-	Step
+	Step `json:"step"`
 	// ID is that of an output's bolt. Other steps are views of this name.
 	ID string `json:"id,omitempty"`
 	// Stream is that of Component, which an operation stream reads.

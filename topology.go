@@ -51,9 +51,10 @@ type Topology struct {
 	Tables []TableStep `json:"tables,omitempty"`
 	// Problems are the mistakes that the front end has found, before Validate.
 	Problems Problems `json:"problems,omitempty"`
-
-	calls     map[string]flowCall // of the steps in Go that Tables has, by their keys
-	typeOrder map[string]Fields   // by component: the names in its option types, as its description has ordered them
+	// StepCalls are the functions of the steps in Go that Tables has, by their keys.
+	StepCalls map[string]flowCall `json:"-"`
+	// TypeOrder has by component the names in its option types, as its description has ordered them.
+	TypeOrder map[string]Fields `json:"-"`
 }
 
 // Query is a query over the streams of a topology. Before a topology is validated, package stream/sql makes built-in components of its queries.

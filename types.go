@@ -115,7 +115,7 @@ func (t *Tuple) Bytes(field string) ([]byte, error) {
 	return decoded, nil
 }
 
-// readTypeOrder sets typeOrder from the text of the topology's description. Its maps have lost the order.
+// readTypeOrder sets TypeOrder from the text of the topology's description. Its maps have lost the order.
 func (t *Topology) readTypeOrder(description io.Reader) {
 	if !slices.ContainsFunc(t.Components, func(c Component) bool { return c.onlyHasTypes() }) {
 		return
@@ -128,7 +128,7 @@ func (t *Topology) readTypeOrder(description io.Reader) {
 		}
 	}
 	_ = json.NewDecoder(description).Decode(&described) // it was read before
-	t.typeOrder = map[string]Fields{}
+	t.TypeOrder = map[string]Fields{}
 	for i, c := range described.Components {
 		d, id := json.NewDecoder(bytes.NewReader(c.Run.Options.Types)), t.Components[i].ID
 		if brace, _ := d.Token(); brace != json.Delim('{') {
@@ -136,7 +136,7 @@ func (t *Topology) readTypeOrder(description io.Reader) {
 		}
 		for d.More() {
 			name, _ := d.Token()
-			t.typeOrder[id] = append(t.typeOrder[id], fmt.Sprint(name))
+			t.TypeOrder[id] = append(t.TypeOrder[id], fmt.Sprint(name))
 			_ = d.Decode(new(json.RawMessage))
 		}
 	}
@@ -154,7 +154,7 @@ func (t *Topology) declareFieldsByTypes(c *Component, builtins Builtins) {
 	if !c.onlyHasTypes() || types.Kind() != reflect.Map || len(c.Outputs) > 0 {
 		return
 	}
-	names := slices.Clone(t.typeOrder[c.ID])
+	names := slices.Clone(t.TypeOrder[c.ID])
 	if names == nil {
 		for _, name := range types.MapKeys() {
 			names = append(names, name.String())

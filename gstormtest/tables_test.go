@@ -15,7 +15,7 @@ func capturedOrders(b *gstorm.Builder) *gstorm.Flow {
 func TestATableFollowsUpdatesAndDeletes(t *testing.T) {
 	b := gstorm.NewBuilder("t")
 	sums := capturedOrders(b).GroupBy("user").Sum("n", "total").Name("sums")
-	sums.To(b.BuiltinBolt("save", "sqlite", map[string]any{"path": "sums.db", "table": "sums"}))
+	sums.To(b.BuiltinBolt("save", "file", map[string]any{"path": "sums.csv", "replace": true}))
 	h := Start(t, b.Topology(), Options{})
 	h.Send("orders", gstorm.Values{1, "ann", 5}, gstorm.Values{2, "bob", 7}, gstorm.Values{3, "cy", 1})
 	h.Clear()

@@ -313,6 +313,9 @@ func (c *compiler) warnOfPlan(s *syntax.Statement, p *planner.Plan) {
 	if p.DropsTies {
 		c.warn(s.At, "the PRIMARY KEY has a rank, so only one of the rows with a tie is kept", "use ROW_NUMBER(), or make the key of the ranked rows the PRIMARY KEY")
 	}
+	if p.KeyFollowsClock {
+		c.warn(s.At, "the PRIMARY KEY has the current date or time, so the rows of earlier days are deleted", "for a history, group by the date of the rows, with OVER for a running total")
+	}
 	if p.RepeatsLocalHour {
 		c.warn(s.At, "the PRIMARY KEY is a local time, so when the clocks go back, one hour's windows overwrite those of the hour before", "make window_start itself the key, and keep the local time in another column")
 	}

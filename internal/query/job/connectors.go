@@ -374,6 +374,9 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 	case "filesystem":
 		return "file"
 	case "redis":
+		if text, _ := o["command"].(string); strings.Contains(text, " ") {
+			syntax.Fail(t.Name.At, "the option command is a list, as in 'command' = ('ZADD', 'top', '{score}', '{user}')")
+		}
 		if t.Key != nil && p.Updating {
 			c.deleteInRedis(o, p, at)
 		}

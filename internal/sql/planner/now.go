@@ -167,6 +167,7 @@ func (p *planner) joinClock(r *relation, terms []*term, filters bool) *relation 
 	}
 	next.node = p.joinNode(step, "Join", r, clock, on)
 	next.node.Optional = true
+	notesOf(next.node).clauses[0].name = "WHERE" // the user has written no join
 	notesOf(next.node).expires = slices.ContainsFunc(on, func(t *term) bool { return p.floorOf(t, r, clock) != nil })
 	if !isOneRow(r) && !notesOf(next.node).expires {
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: parts[0].at, Text: "all rows are kept to follow the current time, except by a condition like ts > now() - INTERVAL '7 days'"})

@@ -107,6 +107,8 @@ type Plan struct {
 	TruncatedShares []int
 	// DropsTies is set if the primary key has a rank that several rows can share.
 	DropsTies bool
+	// KeyFollowsClock is set if the primary key has the current date or time, so that its rows are deleted as time passes.
+	KeyFollowsClock bool
 	// NullTests has the columns of tables that IS NULL, COALESCE or COUNT test as they are.
 	NullTests []NullTest
 	// RepeatsLocalHour is set if two windows get the same primary key when the clocks go back.
@@ -358,6 +360,7 @@ func (p *planner) keyed(r *relation, names []syntax.Name) *relation {
 		p.overwrites = false
 	}
 	p.DropsTies = p.overwrites && slices.ContainsFunc(key, func(c *column) bool { return isResultOf(&term{column: c}, "RANK", "DENSE_RANK") })
+	p.KeyFollowsClock = slices.ContainsFunc(key, func(c *column) bool { _, rises := fallsBack(p.reference(0, c)); return rises })
 	if r.updating && p.overwrites {
 		r = r.then(&operator.Latest{Key: r.indexes(key), Rows: p.Store.NewTable(), Arrivals: p.Store.NewTable()}, "Upsert by %s", nameColumns(key))
 		p.Unbounded = append(p.Unbounded, syntax.Name{At: names[0].At, Text: "the primary key is not known to be unique in the result, so all of its rows are kept"})

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { Decimal } from 'gstorm';
 import { harness } from 'gstorm/testing';
 import topology from './my_topology.js';
 
@@ -10,5 +11,6 @@ test('adds up the paid orders of an hour', async (t) => {
   }
   await h.advanceWatermark('2026-03-02T11:00:00Z');
 
-  assert.deepEqual(await h.received('output'), [['ann', new Date('2026-03-02T10:00:00Z'), new Date('2026-03-02T11:00:00Z'), '0.24']]);
+  const hour = [new Date('2026-03-02T10:00:00Z'), new Date('2026-03-02T11:00:00Z')];
+  assert.deepEqual(await h.received('output'), [['ann', ...hour, new Decimal('0.24')]]);
 });
