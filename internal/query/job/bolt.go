@@ -312,8 +312,6 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
 		switch operation := packed.Portable(change.Row[len(change.Row)-1]); operation {
 		case nil, "", "insert", "update", "upsert":
-		default:
-			return nil, badtuple.Mark(fmt.Errorf("its operation is %.20q, and not insert, update or delete: convert it with map before table", fmt.Sprint(operation)))
 		case "delete":
 			change.Sign = -1
 		case "truncate":
@@ -322,6 +320,8 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 					"so the query still has them: start with --resnapshot for its table, and use DELETE in future", partition, table.Name.Text))
 			}
 			change.Sign = 0
+		default:
+			return nil, badtuple.Mark(fmt.Errorf("its operation is %.20q, and not insert, update or delete: convert it with map before table", fmt.Sprint(operation)))
 		}
 	}
 	return q.change[:], nil

@@ -292,7 +292,9 @@ func (c *compiler) warnOfPlan(s *syntax.Statement, p *planner.Plan) {
 		if c.catalog.TTL == 0 && !p.FollowsClock && !strings.Contains(state.Text, "kept") {
 			warning.Hint = ttlAdvice
 		}
-		isOfSameView := func(earlier gstorm.Problem) bool { return earlier.At == warning.At && earlier.Message == warning.Message }
+		isOfSameView := func(earlier gstorm.Problem) bool {
+			return earlier.At == warning.At && earlier.Message == warning.Message
+		}
 		if !slices.ContainsFunc(c.Warnings, isOfSameView) {
 			c.Warnings = append(c.Warnings, warning)
 		}
