@@ -42,7 +42,10 @@ def _outer_values(function: Any) -> list[Any]:
 def _text(value: Any, depth: int = 0) -> str:
     """Returns a text of a small value that each process finds; it is empty for others."""
     if isinstance(value, (Number, str)):
-        return repr(value)
+        try:
+            return repr(value)
+        except ValueError:  # a number with more digits than Python prints
+            return str(hash(value))
     if type(value) not in (list, tuple, set, frozenset, dict) or depth >= MOST_LEVELS or len(value) > MOST_ITEMS:
         return ""
     items = [_text(item, depth + 1) for item in (value.items() if isinstance(value, dict) else value)]
