@@ -25,6 +25,8 @@ type Step struct {
 	Options   map[string]any `json:"options,omitempty"`   // the other arguments
 	Key       string         `json:"key,omitempty"`       // the name by which a task finds the step in its file
 	Code      string         `json:"code,omitempty"`      // a digest of its function's source text; "": it is not known
+	// ReadsClock says that its function's source text reads the current time.
+	ReadsClock bool `json:"reads_clock,omitempty"`
 	// Layer is the position of the declaring class among the base classes of the topology. A subclass does not change their bolts.
 	Layer int         `json:"layer,omitempty"`
 	Takes *Parameters `json:"takes,omitempty"`

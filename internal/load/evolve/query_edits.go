@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/state"
 )
@@ -107,7 +108,9 @@ func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference
 	if n.Kind == viewKind {
 		last = queryOf(d.fresh, n)
 	}
-	if last == nil || last.ID != name+".sql" || find(d.fresh, name+".sql_2") != nil {
+	namesake := d.version.Component(name)
+	namesSource := namesake != nil && namesake.Kind == gstorm.SpoutKind
+	if last == nil || last.ID != name+".sql" || find(d.fresh, name+".sql_2") != nil || namesSource {
 		name = n.ID
 	}
 	rebuilds, resets := "the rows in the sink stay, and new ones follow", "the rows in the sink stay, and new ones lack the input so far"

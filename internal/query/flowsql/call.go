@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
@@ -25,6 +27,8 @@ type callPlan struct {
 	Arguments gstorm.Fields `json:"arguments"`
 	Results   []int         `json:"results"` // the places of the made fields among those of the last step
 	Code      []string      `json:"code"`    // gstorm.Step.Code of each step, for package evolve
+
+	Untyped map[string]int `json:"untyped,omitempty"` // by made field without a type, its place in a result
 }
 
 type plannedStep struct {
@@ -93,12 +97,15 @@ func (c *script) call(last int) *relation {
 		}
 		columns, arguments = append(columns, column{Field: field}), append(arguments, argument)
 	}
-	p := callPlan{Last: s.Key, Arguments: in.fields(), Results: []int{}}
+	p := callPlan{Last: s.Key, Arguments: in.fields(), Results: []int{}, Untyped: map[string]int{}}
 	for _, step := range chain {
 		var types gstorm.Types
 		columns, types = after(step, columns)
 		p.Steps = append(p.Steps, plannedStep{step.Key, step.Source, namesOf(columns), typed.Trees(types)})
 		p.Code = append(p.Code, step.Code)
+		if step.ReadsClock && in.updating {
+			c.warn(step, "%s reads the clock, but is only called when a row changes, so its results do not follow the time: for a deadline or an age, use sql with now() or current_date", step.Op)
+		}
 	}
 	row, rows := hidden+"[1]", ""
 	expands := slices.ContainsFunc(chain, func(step *gstorm.TableStep) bool { return step.Op == "flat_map" })
@@ -108,6 +115,9 @@ func (c *script) call(last int) *relation {
 	items := make([]string, len(columns))
 	for place, column := range columns {
 		if items[place] = syntax.Quote(column.Name); column.isMade {
+			if typed.IsAny(column.Type) {
+				p.Untyped[column.Name] = len(p.Results)
+			}
 			p.Results = append(p.Results, place)
 			items[place] = fmt.Sprintf("CAST(%s[%d] AS %s) AS %s", row, len(p.Results), typed.Text(column.Type), items[place])
 		}
@@ -115,13 +125,27 @@ func (c *script) call(last int) *relation {
 	text, _ := json.Marshal(p) // it has only strings and numbers
 	c.functions[function] = s.Config.Merge(gstorm.Config{gstorm.CallSteps: string(text)})
 	c.env.Functions = append(c.env.Functions, function)
-	c.generate(chain[0], "CREATE FUNCTION %s AS '%s'", syntax.Quote(function), function)
+	c.generate(chain[0], "CREATE FUNCTION %s AS '%s'%s", syntax.Quote(function), function, keyOption(in))
 	r := c.view(s, "SELECT %s FROM (SELECT *, %s(%s) AS %s FROM %s)%s WHERE %s IS NOT NULL",
 		strings.Join(items, ", "), function, strings.Join(arguments, ", "), hidden, in.name, rows, row)
 	if expands {
 		return r
 	}
-	return withKeyOf(in, r)
+	r = withKeyOf(in, r)
+	r.trustsKey = r.trustsKey || slices.ContainsFunc(columns, func(c column) bool { return c.isMade && slices.Contains(r.key, c.Name) })
+	return r
+}
+
+// keyOption returns the clause that names the arguments of a function which identify a row. The planner knows fewer keys of joins.
+func keyOption(in *relation) string {
+	if len(in.key) == 0 || in.trustsKey || !in.updating {
+		return ""
+	}
+	var places []string
+	for _, name := range in.key {
+		places = append(places, strconv.Itoa(in.fields().Index(name)))
+	}
+	return fmt.Sprintf(" WITH ('%s' = '%s')", planner.KeyArguments, strings.Join(places, ","))
 }
 
 // after returns the columns after a step, and the types into which its library converts the results.

@@ -1,7 +1,9 @@
 package flowsql
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -59,7 +61,7 @@ func (c *script) join(s *gstorm.TableStep, left, right *relation) *relation {
 		}
 		items = append(items, l+" AS "+syntax.Quote(name))
 	}
-	fields, names := joinedFields(s, on, [2]gstorm.Fields{left.fields(), right.fields()})
+	fields, names, origins := joinedFields(s, on, [2]*relation{left, right})
 	unique(s, fields, "rename one with map before the join")
 	for side, in := range []*relation{left, right} {
 		for _, field := range in.fields() {
@@ -69,6 +71,7 @@ func (c *script) join(s *gstorm.TableStep, left, right *relation) *relation {
 		}
 	}
 	r := c.view(s, "SELECT %s FROM %s ON %s", strings.Join(items, ", "), joinedTables(s, left, right), strings.Join(conditions, " AND "))
+	r.origins, r.trustsKey = origins, r.key == nil && (left.trustsKey || right.trustsKey)
 	findsOne := func(side int, in *relation) bool { return in.key != nil && containsAll(on[side], in.key) }
 	switch {
 	case r.key != nil || !r.updating:
@@ -101,24 +104,42 @@ func joinedTables(s *gstorm.TableStep, left, right *relation) string {
 	return fmt.Sprintf("(SELECT *, PROCTIME() AS %s FROM %s) l %s %s FOR SYSTEM_TIME AS OF l.%[1]s AS r", hidden, left.name, kind, right.name)
 }
 
-// joinedFields returns the fields of a join's result, and for each side the names that its fields have there.
-func joinedFields(s *gstorm.TableStep, on, sides [2]gstorm.Fields) (fields gstorm.Fields, names [2]map[string]string) {
-	fields, prefixes := slices.Clone(on[0]), plan.Names(s.Options["sides"])
-	for side, own := range sides {
+// origin is the side of a join from which a field has come, and its name there.
+type origin struct{ prefix, name string }
+
+// joinedFields returns the fields of a join's result, for each side the names that its fields have there, and their origins. A name that an earlier
+// join has found ambiguous stays so.
+func joinedFields(s *gstorm.TableStep, on [2]gstorm.Fields, sides [2]*relation) (fields gstorm.Fields, names [2]map[string]string, origins map[string]origin) {
+	fields, origins = slices.Clone(on[0]), map[string]origin{}
+	originOf := func(side int, field string) origin {
+		return cmp.Or(sides[side].origins[field], origin{notInNames.ReplaceAllString(plan.Names(s.Options["sides"])[side], "_"), field})
+	}
+	for side, in := range sides {
 		names[side] = map[string]string{}
-		for _, name := range own {
-			if place := on[side].Index(name); place >= 0 {
-				names[side][name] = on[0][place]
+		other := 1 - side
+		for _, field := range in.fields() {
+			if place := on[side].Index(field); place >= 0 {
+				names[side][field] = on[0][place]
 				continue
 			}
-			names[side][name] = name
-			if other := 1 - side; on[0].Contains(name) || sides[other].Contains(name) && !on[other].Contains(name) {
-				names[side][name] = notInNames.ReplaceAllString(prefixes[side], "_") + "_" + name
+			from, name := originOf(side, field), field
+			hasThatName := func(rival string) bool {
+				return !on[other].Contains(rival) && (rival == field || originOf(other, rival).name == field)
 			}
-			fields = append(fields, names[side][name])
+			if on[0].Contains(field) || slices.ContainsFunc(sides[other].fields(), hasThatName) {
+				name = from.prefix + "_" + from.name
+				for n := 2; from.isAmong(origins) && fields.Contains(name); n++ { // a table is joined again
+					name = fmt.Sprintf("%s_%d_%s", from.prefix, n, from.name)
+				}
+			}
+			fields, names[side][field], origins[name] = append(fields, name), name, from
 		}
 	}
-	return fields, names
+	return fields, names, origins
+}
+
+func (o origin) isAmong(origins map[string]origin) bool {
+	return slices.Contains(slices.Collect(maps.Values(origins)), o)
 }
 
 func renamed(fields []string, names map[string]string) []string {

@@ -9,9 +9,11 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/tables"
+	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -141,6 +143,7 @@ func (c *script) toSink(s *gstorm.TableStep, in *relation) *job.Job {
 		key = own
 	}
 	checkKey(s, sink, key, options)
+	checkDecimals(s, in, options)
 	compiled := c.insert(s, s.ID, in, key, options)
 	input := inOrder(s.ID, key)
 	isSink := func(made gstorm.Component) bool { return made.ID == target || made.ID == target+".sink" }
@@ -197,6 +200,24 @@ func declaredKey(sink *gstorm.Component, fields []string) []string {
 		return job.RedisKey(impl.Options, fields)
 	}
 	return nil
+}
+
+// checkDecimals fails if a sink writes Parquet, and a decimal has no scale, as a sum has none.
+func checkDecimals(s *gstorm.TableStep, in *relation, options map[string]any) {
+	if options["connector"] != "parquet" || options["columns"] != nil {
+		return
+	}
+	var columns, unscaled []string
+	for _, c := range in.columns {
+		kind := typed.Text(c.Type)
+		if c.Type.Kind == value.Exact && c.Type.Precision == 0 {
+			kind, unscaled = "DECIMAL(38, 2)", append(unscaled, c.Name)
+		}
+		columns = append(columns, c.Name+" "+kind)
+	}
+	if unscaled != nil {
+		fail(s, "Parquet needs the scale of %s: give the sink the option columns, such as %q", strings.Join(unscaled, " and "), strings.Join(columns, ", "))
+	}
 }
 
 // checkKey fails if a sink replaces rows, and the table has no fields that identify them.

@@ -23,6 +23,9 @@ type relation struct {
 	updating bool
 	time     string // the field with the event time; "": there is none
 	order    string // the clause by which an output sorts it
+
+	trustsKey bool              // a function has made a field of the key, so only its name says that it is unique
+	origins   map[string]origin // of the fields that have come through a join
 }
 
 func (r *relation) fields() (names gstorm.Fields) {
@@ -51,6 +54,7 @@ type script struct {
 	keys      map[string][]string      // by stream: the key with which the script reads it; nil: as events
 	functions map[string]gstorm.Config // of their bolts, by name
 	aliases   map[string]string        // the relations that steps sql have named
+	warnings  gstorm.Problems
 }
 
 // failure is what a script panics with.
@@ -58,6 +62,10 @@ type failure struct{ problems gstorm.Problems }
 
 func fail(s *gstorm.TableStep, format string, args ...any) {
 	panic(failure{gstorm.Problems{{Severity: gstorm.Error, At: s.At, Message: fmt.Sprintf(format, args...)}}})
+}
+
+func (c *script) warn(s *gstorm.TableStep, format string, args ...any) {
+	c.warnings = append(c.warnings, gstorm.Problem{Severity: gstorm.Warning, At: s.At, Message: fmt.Sprintf(format, args...)})
 }
 
 // Compile returns the components of the output at an index of the topology's Tables. It sets the options of a built-in sink that gets the
@@ -89,7 +97,7 @@ func Compile(t *gstorm.Topology, output int, env job.Environment) (components []
 			bolt.Config = bolt.Config.Merge(c.functions[bolt.Class])
 		}
 	}
-	return compiled.Components, compiled.ResultWarnings, nil
+	return compiled.Components, append(c.warnings, compiled.ResultWarnings...), nil
 }
 
 // use adds a step to used, and those before it.

@@ -100,6 +100,27 @@ func readOperation(t *gstorm.Topology, spout *gstorm.Component, builtins gstorm.
 	}
 }
 
+// spoutWithDeletes returns the ID of the spout whose tuples a bolt gets through steps of a flow, if that is known to have deletes; otherwise "".
+func spoutWithDeletes(t *gstorm.Topology, bolt string) string {
+	c := t.Component(bolt)
+	for c != nil && len(c.Steps)+len(c.Fused) > 0 && len(c.Inputs) == 1 && c.Config[gstorm.States] == nil {
+		c = t.Component(c.Inputs[0].From)
+	}
+	if c == nil || c.ID == bolt || c.Kind != gstorm.SpoutKind {
+		return ""
+	}
+	impl := &c.Implementation
+	hasDeletes := impl.Options["envelope"] != nil || trait.OfSpout(impl.Name).Has(trait.Captures)
+	if format := map[string]string{"json_lines": "json", "csv": "csv"}[impl.Name]; format != "" && !hasDeletes {
+		found, err := sample.Look(fmt.Sprint(impl.Options["path"]), format)
+		hasDeletes = err == nil && slices.Contains(found.Fields, rowkind.Operation)
+	}
+	if !hasDeletes {
+		return ""
+	}
+	return c.ID
+}
+
 // readTombstones adds a bolt that makes changes of the messages of a spout kafka, and returns its ID. A tombstone deletes the row with its key.
 func readTombstones(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fields, builtins gstorm.Builtins) string {
 	id := spout.ID + ".upserts"

@@ -64,8 +64,9 @@ func (c *script) translate(index int) *relation {
 // withKeyOf returns the result of a step that makes at most one row of each. A field that keeps its name counts as the same.
 func withKeyOf(in, result *relation) *relation {
 	if result.key == nil && in.key != nil && result.hasAll(in.key) {
-		result.key = in.key
+		result.key, result.trustsKey = in.key, in.trustsKey
 	}
+	result.origins = in.origins
 	return result
 }
 
@@ -86,7 +87,11 @@ func (c *script) read(s, stream *gstorm.TableStep, key []string) *relation {
 // table keeps the latest row of each key.
 func (c *script) table(s *gstorm.TableStep) *relation {
 	if stream := &c.steps[s.From[0]]; stream.Op == "stream" && c.isOnlyReadAs(stream, s.Fields) {
-		need(s, c.read(s, stream, nil), s.Fields...)
+		events := c.read(s, stream, nil)
+		need(s, events, s.Fields...)
+		if spout := spoutWithDeletes(c.topology, stream.Component); spout != "" && !events.fields().Contains(rowkind.Operation) {
+			c.warn(s, "table misses the deletes of %s, because the steps before it pass no field operation: begin the table at the spout, and put these steps after it", spout)
+		}
 		return c.read(s, stream, s.Fields)
 	}
 	in := c.relation(s.From[0])
@@ -159,8 +164,8 @@ func (c *script) orderByTime(s *gstorm.TableStep, in *relation) *relation {
 
 // inSQL has the beginnings of the aggregates that windows spell differently, and windowAggregate matches them.
 var (
-	inSQL           = map[string]string{"count()": "count(*)", "mean(": "avg(", "distinct(": "count(DISTINCT "}
-	windowAggregate = regexp.MustCompile(`^(count\(\)|mean\(|distinct\()`)
+	inSQL           = map[string]string{"count()": "count(*)", "mean(": "avg(", "distinct(": "count(DISTINCT ", "list(": "array_agg(", "first(": "first_value(", "last(": "last_value("}
+	windowAggregate = regexp.MustCompile(`^(count\(\)|(mean|distinct|list|first|last)\()`)
 )
 
 // aggregate translates a count, sum or aggregate.

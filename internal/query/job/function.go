@@ -22,6 +22,7 @@ import (
 func functionConfig(f *syntax.Function) (config gstorm.Config) {
 	for _, o := range f.Options {
 		switch name, text := o.Name, fmt.Sprint(o.Value); name.Text {
+		case planner.KeyArguments:
 		case "vectorized":
 			on, err := strconv.ParseBool(text)
 			if err != nil {

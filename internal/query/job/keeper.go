@@ -167,13 +167,13 @@ func (k *keeper) advance(to int64, at time.Time, out *gstorm.Collector) {
 		return // the bolt is Behind, so the host calls again
 	}
 	at = k.resultTime(at)
-	k.flow.Advance(to, now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
+	k.flow.Advance(to, k.now(), func(result []operator.Change) { k.emit(result, at, out) }, out.Lost)
 	k.expire(to)
 }
 
 func (k *keeper) reportErrors(out *gstorm.Collector) {
 	if k.flow.ErrorsWait() && k.stage.ReportsErrors() {
-		k.flow.ReportErrors(now())
+		k.flow.ReportErrors(k.now())
 		k.flow.Rejected(out.Lost)
 	}
 }
@@ -181,7 +181,7 @@ func (k *keeper) reportErrors(out *gstorm.Collector) {
 // EmitEarly is called at the end of a run that has caught up. It reports the error rows, for which such runs are too short.
 func (k *keeper) EmitEarly(out *gstorm.Collector) error {
 	if !k.Defers() { // otherwise the run was interrupted, and a flush may correct them
-		k.flow.ReportAllErrors(now())
+		k.flow.ReportAllErrors(k.now())
 		k.flow.Rejected(out.Lost)
 	}
 	return nil

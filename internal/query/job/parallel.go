@@ -62,7 +62,7 @@ func (k *keeper) advanceShared(to int64, at time.Time, out *gstorm.Collector) {
 	if k.correcting {
 		return
 	}
-	present := now()
+	present := k.now()
 	if k.plan.Ticks || k.plan.ReadsClock {
 		task.Highest(&present)
 	}

@@ -109,7 +109,11 @@ func (s *script) declare(statement *syntax.Statement, traits planner.Table) {
 		}
 		s.catalog.Functions[strings.ToLower(f.Name.Text)] = f
 		// Its source is left out, so that moving a function keeps the state of queries.
-		s.declarations = append(s.declarations, declaration{f, s.plain(statement.At, f.Source.At) + " ''"})
+		text = s.plain(statement.At, f.Source.At) + " ''"
+		if len(f.Options) > 0 && f.Options[0].Name.Text == planner.KeyArguments { // the only option on which the plan depends
+			text += fmt.Sprintf(" WITH ('%s' = '%s')", planner.KeyArguments, f.Options[0].Value)
+		}
+		s.declarations = append(s.declarations, declaration{f, text})
 	case statement.Set != nil:
 		s.set(*statement.Set)
 	}

@@ -25,8 +25,8 @@ func (s *Standing) Open(ctx context.Context, task *gstorm.TaskContext) (gstorm.B
 		own.Sources = append(own.Sources, task.Sources[i])
 		_, _ = fmt.Fprintf(layout, "%q %d\n", []string(of.Fields), of.Fields.Index(of.Time)) // a hash does not fail
 	}
-	s.plan.Context.Budget.Clock = now
 	q := &query{plan: s.plan, stage: s.plan.Stages[0]}
+	s.plan.Context.Budget.Clock = q.now
 	if q.flow = operator.NewFlow(q.stage.Root, s.plan.Store, s.plan.Context); !q.stage.Stateful() {
 		return q, q.Open(ctx, &own)
 	}

@@ -3,6 +3,7 @@ package planner
 import (
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -104,6 +105,8 @@ func (p *planner) results(r *relation, t *term) *operator.Results {
 	o := &operator.Results{Rows: s.NewTable(), Highest: s.NewTable(), Missing: s.NewTable(), Deleted: s.NewTable()}
 	if r.key != nil && containsAll(r.layout, r.key) {
 		o.Key = r.indexes(r.key)
+	} else if key := declaredKey(t); key != nil && containsAll(r.layout, key) {
+		o.Key = r.indexes(key)
 	}
 	walk(r.node, 0, func(n *operator.Node, _ int) {
 		if n.TTL() != nil && o.TTL == nil {
@@ -111,6 +114,25 @@ func (p *planner) results(r *relation, t *term) *operator.Results {
 		}
 	})
 	return o
+}
+
+// KeyArguments is the option by which the function of a flow's steps lists the places of the arguments that identify a row.
+const KeyArguments = "key arguments"
+
+// declaredKey returns the columns that the option KeyArguments of a call names; nil: there are none, or one is an expression.
+func declaredKey(call *term) (key []*column) {
+	i := slices.IndexFunc(call.function.Options, func(o syntax.Option) bool { return o.Name.Text == KeyArguments })
+	if i < 0 {
+		return nil
+	}
+	for text := range strings.SplitSeq(fmt.Sprint(call.function.Options[i].Value), ",") {
+		place, err := strconv.ParseUint(text, 10, 16)
+		if err != nil || int(place) >= len(call.args) || call.args[place].column == nil {
+			return nil
+		}
+		key = append(key, call.args[place].column)
+	}
+	return key
 }
 
 // resultsKey returns the terms that identify a stored result. in ends with the result.

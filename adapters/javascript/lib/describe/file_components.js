@@ -71,9 +71,11 @@ function select(names, file, topology) {
  * @param {Topology} [topology]
  */
 function ofFlow(name, plan, file, topology) {
-  const { last, steps, arguments: fields, results } = JSON.parse(plan);
+  const { last, steps, arguments: fields, results, untyped = {} } = JSON.parse(plan);
   const step = topology?.steps?.find(last);
-  if (step && fields) return new Definition('bolt', name, require('../flows/function_bolt').stepsFunction(step, steps, fields, results), {}, step.at);
+  if (step && fields) {
+    return new Definition('bolt', name, require('../flows/function_bolt').stepsFunction(step, steps, fields, results, untyped), {}, step.at);
+  }
   if (step) return new Definition('bolt', name, require('../flows/flow_bolt').boltOf(step, steps), {}, step.at);
   const had = `${position.relative(file.path)} has no step ${name} now, but had it when it was described`;
   throw new ProblemsError([

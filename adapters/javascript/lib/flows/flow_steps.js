@@ -1,7 +1,7 @@
 'use strict';
 
 const position = require('../diagnostics/position');
-const { digestOf } = require('./code_digest');
+const { describeCode } = require('./code_digest');
 const wire = require('../protocol/wire_values');
 
 /** @import { Definition } from '../describe/definition' */
@@ -67,7 +67,7 @@ class Steps {
       options: definition?.tasks === undefined ? JSON.parse(wire.dumpOne(options, `the options of ${op}`)) : { fixed_tasks: true },
       component: definition?.id,
       key,
-      code: call && digestOf(call, at?.file),
+      ...(call && describeCode(call, at?.file)),
       at,
     }));
   }

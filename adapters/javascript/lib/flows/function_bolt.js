@@ -3,6 +3,7 @@
 const { bolt } = require('../bolt');
 const { EmitError } = require('../errors');
 const { ORDERED_KEY, apply, inArrivalOrder, run, stagesOf, stepsOf } = require('./flow_bolt');
+const { StreamTypes } = require('../types/stream_types');
 const { isThenable } = require('../runtime/thenable');
 
 /** @import { BoltContext } from '../index' */
@@ -12,8 +13,9 @@ const VECTORIZED_KEY = 'gstorm.vectorized';
 /**
  * Returns the bolt that answers the calls of a function of SQL; see spec/sql.md.
  * @param {Function} called
+ * @param {(ctx: BoltContext) => void} [prepared] is called before the first call
  */
-function functionBolt(called) {
+function functionBolt(called, prepared) {
   let runStages = run;
   let isVectorized = false;
   const columns = (/** @type {any[]} */ calls) =>
@@ -27,7 +29,9 @@ function functionBolt(called) {
   };
   const made = bolt({
     outputs: ['result', 'row'],
-    prepare(/** @type {BoltContext} */ { conf }) {
+    prepare(/** @type {BoltContext} */ ctx) {
+      const { conf } = ctx;
+      prepared?.(ctx);
       if (conf[ORDERED_KEY]) runStages = inArrivalOrder();
       isVectorized = conf[VECTORIZED_KEY] === true;
     },
@@ -44,14 +48,26 @@ function functionBolt(called) {
  * @param {import('./flow_bolt').Plan[]} planned
  * @param {string[]} fields those of the arguments
  * @param {number[]} places of the fields that a result has
+ * @param {Record<string, number>} untyped the places in a result of the fields without a type
  */
-function stepsFunction(last, planned, fields, places) {
+function stepsFunction(last, planned, fields, places, untyped) {
   const steps = stepsOf(last, planned);
   const stages = stagesOf(steps, fields);
-  const results = (/** @type {unknown[][]} */ rows) => rows.map((row) => places.map((place) => row[place] ?? null));
-  const made = functionBolt((/** @type {unknown[]} */ ...values) => {
+  const untypedPlaces = Object.values(untyped);
+  /** @type {StreamTypes | undefined} */
+  let types;
+  const results = (/** @type {unknown[][]} */ rows) =>
+    rows.map((row) => {
+      const result = places.map((place) => row[place] ?? null);
+      types?.check(untypedPlaces.map((place) => result[place]));
+      return result;
+    });
+  const call = (/** @type {unknown[]} */ ...values) => {
     const rows = apply(stages, [values], undefined, []);
     return isThenable(rows) ? rows.then(results) : results(rows);
+  };
+  const made = functionBolt(call, (ctx) => {
+    if (untypedPlaces.length > 0) types = new StreamTypes(Object.keys(untyped), {}, (message) => ctx.log.warn(message));
   });
   if (made.computing) made.computing.origin = steps.filter((step) => step.call).pop()?.call;
   return made;

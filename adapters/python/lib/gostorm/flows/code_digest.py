@@ -1,35 +1,54 @@
 """Digests of functions, by which gstorm notices an edit of a step over a table."""
 from __future__ import annotations
 
+import re
 from dis import findlinestarts
 from linecache import getline
 from numbers import Number
+from os.path import dirname
+from types import FunctionType, ModuleType
 from typing import Any
 from zlib import crc32
 
 MOST_ITEMS = 1000
 MOST_LEVELS = 4
+CLOCK = re.compile(r"\.(now|utcnow|today)\(|\btime\.time\(")
 
 
-def digest(function: Any) -> str | None:
-    """Returns a digest of a function's source text without whitespace and lines of comments, and of the plain values that it
-    names. A lambda has all of its lines from the first lambda on. None: the text is not known."""
-    code = getattr(function, "__code__", None)
-    if code is None:
-        return None
+def described_code(function: Any) -> dict[str, Any]:
+    """Returns the keys code and reads_clock of a step; none if the text is not known. The digest is of the source text without
+    whitespace and lines of comments, and of the plain values and the functions from its directory that it names."""
+    if not isinstance(function, FunctionType) or not _source(function):
+        return {}
+    directory = dirname(function.__code__.co_filename)
+    functions, values = [function], []
+    for each in functions:
+        for value in _outer_values(each, directory):
+            if not isinstance(value, FunctionType):
+                values.append(_text(value))
+            elif value not in functions and dirname(value.__code__.co_filename) == directory:
+                functions.append(value)
+    text = "".join(map(_source, functions))
+    digest = crc32((text + "".join(values)).encode(errors="replace"))
+    return {"code": f"{digest:x}", "reads_clock": bool(CLOCK.search(text)) or None}
+
+
+def _source(function: FunctionType) -> str:
+    """Returns a function's text. A lambda has all of its lines from the first lambda on."""
+    code = function.__code__
     last = max((line or 0 for _, line in findlinestarts(code)), default=0)
     lines = [getline(code.co_filename, number) for number in range(code.co_firstlineno, max(last, code.co_firstlineno) + 1)]
     text = "".join("".join(line.split()) for line in lines if not line.lstrip().startswith("#"))
-    if not text:
-        return None
-    text = text[text.find("lambda") if code.co_name == "<lambda>" else 0:]
-    values = "".join(_text(value) for value in _outer_values(function))
-    return f"{crc32((text + values).encode(errors='replace')):x}"
+    return text[text.find("lambda") if code.co_name == "<lambda>" else 0:]
 
 
-def _outer_values(function: Any) -> list[Any]:
-    """Returns the values of a function's globals, defaults and closure."""
-    values = [function.__globals__.get(name) for name in function.__code__.co_names]
+def _outer_values(function: FunctionType, directory: str) -> list[Any]:
+    """Returns the values of a function's globals, defaults and closure, and what it names of the modules in a directory."""
+    names = function.__code__.co_names
+    values = [function.__globals__.get(name) for name in names]
+    for module in [value for value in values if isinstance(value, ModuleType)]:
+        if dirname(vars(module).get("__file__") or "/") == directory:
+            values.extend(map(vars(module).get, names))
     values.extend(function.__defaults__ or ())
     for cell in function.__closure__ or ():
         try:

@@ -100,7 +100,7 @@ class Step:
 
 def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
     """Returns steps in the form of the topology description. env selects a parallelism. Raises ProblemsError."""
-    from gostorm.flows.code_digest import digest
+    from gostorm.flows.code_digest import described_code
 
     places = {step: place for place, step in enumerate(steps)}
     layers = list(dict.fromkeys(step.owner for step in steps))
@@ -116,7 +116,7 @@ def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
             "fields": list(map(str, step.names)), "options": convert(options, f"the options of {step.kind}"),
             "component": spec and spec.name, "key": step.key, "layer": layers.index(step.owner),
             "types": type_texts({**step.annotated_types, **step.types}), "reads": type_texts(step.reads),
-            "code": digest(step.function), "takes": step.takes(), "at": step.at and step.at.to_dict(),
+            **described_code(step.function), "takes": step.takes(), "at": step.at and step.at.to_dict(),
         }
         found.append({key: value for key, value in written.items() if value is not None})
     return found

@@ -1,6 +1,8 @@
 """Runs steps of a flow over a table as a function of SQL; see spec/flows.md."""
 from __future__ import annotations
 
+from datetime import date
+from decimal import Decimal
 from typing import TYPE_CHECKING, Any
 
 from gostorm.bolt import CONCURRENCY_CONFIG
@@ -22,14 +24,23 @@ class StepsFunction(FunctionBolt):
     def initialize(self, conf: dict[str, Any], ctx: Any) -> None:
         is_async = conf.get(CONCURRENCY_CONFIG, 1) != 1
         process, places = process_of(self.steps, self.plan["arguments"], self, is_async), self.plan["results"]
+        untyped = self.plan.get("untyped", {}).items()
+
+        def result_of(row: list[Any]) -> list[Any]:
+            result = [row[place] for place in places]
+            for field, place in untyped:
+                if isinstance(result[place], (Decimal, date)):
+                    kind = type(result[place]).__name__
+                    self.steps[-1].warn(self, f"field {field} is a {kind} but has no type, so its receivers get a string: "
+                                              f'in the step that makes it, replace "{field}" by {field}={kind}')
+            return result
 
         def call(*values: Any) -> list[list[Any]]:
             made = process(*values)
-            rows = [made] if isinstance(made, list) else made or ()
-            return [[row[place] for place in places] for row in rows]
+            return list(map(result_of, [made] if isinstance(made, list) else made or ()))
 
         async def call_async(*values: Any) -> list[list[Any]]:
-            return [[row[place] for place in places] async for row in process(*values)]
+            return [result_of(row) async for row in process(*values)]
 
         self.function = call_async if is_async else call
         super().initialize(conf, ctx)

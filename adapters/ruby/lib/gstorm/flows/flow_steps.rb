@@ -56,7 +56,7 @@ module Gstorm
         options = step.definition&.tasks ? { "fixed_tasks" => true } : step.options
         { "op" => step.op.to_s, "from" => step.from.map { |other| places.fetch(other, -1) }, "fields" => step.names, "options" => options,
           "types" => (step.types unless step.types.empty?), "component" => step.definition&.id, "key" => step.key, "at" => step.at&.to_h,
-          "code" => CodeDigest.of(step.block, step.negated) }.compact
+          **CodeDigest.of(step.block, step.negated) }.compact
       end
     end
   end

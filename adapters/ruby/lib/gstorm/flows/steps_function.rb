@@ -25,6 +25,7 @@ module Gstorm
     def on_init
       super
       fields, places = self.class.plan.values_at("arguments", "results")
+      @untyped = self.class.plan["untyped"] || {}
       @steps = self.class.flow_bolt.allocate
       @steps.gstorm_compile(fields, log)
       @function = function(Tuple.of(fields).from(self.class.flow_bolt.steps[0].source, Outputs::DEFAULT, nil), places)
@@ -34,8 +35,22 @@ module Gstorm
       has_one_field = self.class.flow_bolt.steps.last.fields.size == 1
       lambda do |*values|
         rows = @steps.on_receive(tuples.make(0, values)) or next []
-        rows.map { |row| (has_one_field ? [row] : row).values_at(*places).map { |value| WireValues.plain?(value) ? value : StreamTypes.exact(value) } }
+        rows.map { |row| result_of((has_one_field ? [row] : row).values_at(*places)) }
       end
+    end
+
+    def result_of(values)
+      return values if values.all? { |value| WireValues.plain?(value) }
+
+      @untyped = @untyped.reject { |field, place| warn_of_untyped(field, values[place]) }
+      values.map { |value| WireValues.plain?(value) ? value : StreamTypes.exact(value) }
+    end
+
+    # Returns whether it has warned.
+    def warn_of_untyped(field, value)
+      message = StreamTypes.undeclared(field, value) or return false
+      log.warn([Position.of_method(gstorm_origin), message].compact.join(": "))
+      true
     end
   end
 end

@@ -23,6 +23,13 @@ module Gstorm
       end
     end
 
+    # Returns the warning for a value in a field without a type, or nil.
+    def self.undeclared(field, value)
+      name = WireValues::CLASS.bind_call(value).name
+      declared = DECLARED_AS[name] or return
+      "field #{field} is a #{name} but has no type, so its receivers get a string. Declare the field as #{field}: #{declared}"
+    end
+
     # Returns a fraction with up to 38 decimals.
     def self.digits_of(fraction)
       whole, decimals = (fraction.abs * 10**38).round.divmod(10**38)
@@ -97,11 +104,9 @@ module Gstorm
     end
 
     def check(place, value)
-      name = WireValues::CLASS.bind_call(value).name
-      declared = DECLARED_AS[name] or return
+      message = StreamTypes.undeclared(@fields[place], value) or return
       @unwarned -= [place]
-      field = @fields[place]
-      @warn.call("field #{field} is a #{name} but has no type, so its receivers get a string. Declare the field as #{field}: #{declared}")
+      @warn.call(message)
     end
   end
 end
