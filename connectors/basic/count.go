@@ -66,6 +66,8 @@ type countBolt struct {
 	behind bool  // a tick has stopped early
 	result []any // scratch memory
 
+	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
+
 	mu      sync.Mutex            // guards counts, for Tell. It is not held during an emit, which can wait for the caller of Tell
 	counts  *keyed.Objects[group] // those that the next tick emits are scheduled
 	changes int64                 // orders them
@@ -97,6 +99,16 @@ func (b *countBolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 		b.counts.NeverSaved()
 	}
 	return nil
+}
+
+// AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, and copies the values that it keeps.
+func (*countBolt) AnswersAtOnce() {}
+
+// EmitBy has the bolt emit blocks, unless it emits at ticks.
+func (b *countBolt) EmitBy(emit func(at int64, values []any)) {
+	if !b.ticks {
+		b.emitRow = emit
+	}
 }
 
 // Execute implements gstorm.Bolt.
@@ -146,6 +158,10 @@ func (b *countBolt) emitLater(i *keyed.Item[group]) {
 func (b *countBolt) emit(g *group, out *gstorm.Collector) {
 	b.result = append(append(b.result[:0], g.values...), g.n)
 	b.probe.Result(b.result)
+	if b.emitRow != nil {
+		b.emitRow(0, b.result)
+		return
+	}
 	out.Emit(b.result...)
 }
 

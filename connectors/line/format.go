@@ -56,6 +56,11 @@ func chosen(t *gstorm.Tuple, fields []string) (names []string, values []any, err
 }
 
 func appendText(text []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
+	if t.Values == nil && t.JSON == nil && len(fields) == 0 {
+		if text, ok := packed.AppendColumns(text, t.Packed); ok {
+			return text, nil
+		}
+	}
 	_, values, err := chosen(t, fields)
 	if err != nil {
 		return nil, err

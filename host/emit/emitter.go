@@ -19,6 +19,12 @@ import (
 // Emitter emits the tuples of one task: Route finds the targets of a tuple, Send puts it into the outbox, and Flush sends what is
 // there. One goroutine at a time uses it.
 type Emitter struct {
+	// Watcher sees each emitted tuple while it is watching; nil: there is none. It is set before the first emit.
+	Watcher interface {
+		Watching() bool
+		See(gstorm.Tuple)
+	}
+
 	// Random is the task's source of random numbers.
 	Random *Random
 	// Chosen are the targets of the next tuple that names no task, if they were fixed in advance; nil: the groupings choose.
@@ -158,6 +164,9 @@ func (e *Emitter) Send(t *gstorm.Tuple, targets []route.Target, lineages []acker
 	e.count(s, 1, len(targets))
 	if e.options.Observe != nil && t.Source != nil {
 		e.options.Observe(t)
+	}
+	if e.hasWatcher() && t.Source != nil {
+		e.Watcher.See(*t)
 	}
 	if taps := s.taps.Load(); taps != nil {
 		for _, tap := range *taps {

@@ -111,7 +111,11 @@ func (e *Emitter) SendEncoded(stream string, rows packed.Rows, tuples, arity int
 }
 
 // watched reports whether somebody looks at the single tuples of a stream.
-func (e *Emitter) watched(s *Stream) bool { return e.options.Observe != nil || s.taps.Load() != nil }
+func (e *Emitter) watched(s *Stream) bool {
+	return e.options.Observe != nil || s.taps.Load() != nil || e.hasWatcher()
+}
+
+func (e *Emitter) hasWatcher() bool { return e.Watcher != nil && e.Watcher.Watching() }
 
 // takeRuns reports whether all targets are Go code in this process.
 func (e *Emitter) takeRuns(targets []route.Target) bool {

@@ -18,6 +18,8 @@ import (
 type Block struct {
 	// Projected is set if the component has got only the fields that it reads.
 	Projected bool
+	// Numbered is set if each row has an ID of its own; see numbered_rows.go.
+	Numbered bool
 
 	source *gstorm.Source
 	rows   packed.Rows
@@ -32,7 +34,7 @@ var blocks = sync.Pool{New: func() any { return new(Block) }}
 // NewBlock returns a block with a copy of packed rows, which have a stamp each.
 func NewBlock(source *gstorm.Source, rows packed.Rows, stamps []acker.Stamp) *Block {
 	b := blocks.Get().(*Block)
-	b.Projected = false
+	b.Projected, b.Numbered = false, false
 	b.allRows = append(b.allRows, rows.Bytes...)
 	b.allStamps = append(b.allStamps, stamps...)
 	b.source, b.rows, b.stamps = source, packed.Rows{Bytes: b.allRows}, b.allStamps

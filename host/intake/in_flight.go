@@ -57,6 +57,8 @@ type InFlight struct {
 	done    uint64           // handlers of all tuples with lower IDs have returned
 	idle    uint64           // nothing works on tuples with lower IDs any more
 
+	numbered []uint64 // the IDs of the numbered blocks, in order
+
 	first     uint64 // no lower ID is in tuples, but for ticks
 	lastTuple uint64 // ID of the newest tuple
 
@@ -88,16 +90,19 @@ func (f *InFlight) Add(tuples ...Tuple) (first uint64) {
 	first = f.next
 	for i := range tuples {
 		t := &tuples[i]
+		last := f.next + uint64(t.IDs()) - 1
+		if t.Block != nil && t.Block.Numbered {
+			f.numbered = append(f.numbered, f.next)
+		}
 		if t.Input.Tick {
 			f.ticks++
 		} else {
 			f.counted++
-			f.ticks, f.lastTuple = 0, f.next
+			f.ticks, f.lastTuple = 0, last
 		}
 		f.tuples.add(f.next, t)
 		f.more += t.Len() - 1
-		f.added = f.next
-		f.next++
+		f.added, f.next = last, last+1
 	}
 	if f.counted > 0 && len(tuples) > 0 {
 		f.busy.StartAt(tuples[0].Since)
@@ -155,6 +160,7 @@ func (f *InFlight) drop(e *Tuple) {
 	}
 	if e.Block != nil {
 		f.more -= e.Len() - 1
+		f.numbered = slices.DeleteFunc(f.numbered, func(id uint64) bool { return id == e.id })
 		e.Block.release()
 	}
 	f.tuples.remove(e)

@@ -1,6 +1,6 @@
 package intake
 
-// table has tuples by ID. New IDs are higher than all before, so a tuple is found at its ID modulo the number of places. A tuple that
+// table has tuples by ID. IDs mostly rise, so a tuple is found at its ID modulo the number of places. A tuple that
 // stays long while thousands follow it gives up its place and moves to a map. The tuples lie in the places themselves, so
 // that memory is read and written in order. A pointer to one is valid until the next call of add.
 type table struct {

@@ -31,6 +31,16 @@ func (e *TupleEncoder) AddRows(dst []byte, id uint64, source *gstorm.Source, val
 	return dst
 }
 
+// AddArrays is Add for the rows of a RowEncoder with Arrays, which get consecutive IDs. The child must take batches of JSON.
+func (e *TupleEncoder) AddArrays(dst []byte, id uint64, source *gstorm.Source, rows BlockValues) []byte {
+	if source != e.source || e.tuples >= batchTuples {
+		dst = e.begin(e.End(dst), id, source)
+	}
+	dst = multilang.AppendBatched(dst, e.tuples, rows.Text[len(","):])
+	e.tuples += rows.Rows
+	return dst
+}
+
 func sameSender(a, b *gstorm.Source) bool {
 	return a == b || a.Task == b.Task && a.Stream == b.Stream && a.Component == b.Component
 }
@@ -49,6 +59,8 @@ func (e *TupleEncoder) endBlock(dst []byte) []byte {
 type RowEncoder struct {
 	// Calls says that the tuples are calls of a function of SQL, of which only the arguments are encoded.
 	Calls bool
+	// Arrays says that each row is an array of its own, as TupleEncoder.AddArrays takes them.
+	Arrays bool
 
 	text   []byte // of one tuple
 	fields []packed.Field
@@ -66,6 +78,10 @@ func (e *RowEncoder) Packed(values *BlockValues, row []byte, types *typed.Conver
 		t := gstorm.Tuple{JSON: e.text}
 		return err == nil && types.Tuple(&t) == nil && e.JSON(values, t.JSON, elements.Left)
 	}
+	if e.Arrays {
+		values.Text, err = appendArray(append(values.Text, ','), elements)
+		return err == nil && values.count(elements.Left)
+	}
 	if e.Calls && !elements.Enter() {
 		return false
 	}
@@ -77,6 +93,10 @@ func (e *RowEncoder) Packed(values *BlockValues, row []byte, types *typed.Conver
 func (e *RowEncoder) JSON(values *BlockValues, array []byte, width int) bool {
 	if len(array) < len("[]") || array[0] != '[' || array[len(array)-1] != ']' {
 		return false
+	}
+	if e.Arrays {
+		values.Text = append(append(values.Text, ','), array...)
+		return values.count(width)
 	}
 	if e.Calls {
 		array, width = arguments(array)

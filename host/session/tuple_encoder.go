@@ -29,7 +29,7 @@ func (e *TupleEncoder) Add(dst []byte, id uint64, t *gstorm.Tuple) ([]byte, erro
 	if !e.Batches {
 		return multilang.AppendTuple(e.End(dst), id, src.Component, src.Stream, src.Task, t.JSON), nil
 	}
-	if src != e.source || e.tuples == batchTuples {
+	if src != e.source || e.tuples >= batchTuples {
 		dst = e.begin(e.End(dst), id, src)
 	}
 	var err error

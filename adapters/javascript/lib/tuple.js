@@ -10,10 +10,11 @@ const { suggestion } = require('./diagnostics/spelling');
 const FIELDS = Symbol('fields');
 const KNOWN = Symbol('known');
 const DIFFERS = Symbol('differs');
+const FIXED = Symbol('fixed');
 
 /**
  * What the classes that classOf makes add to a tuple. DIFFERS reports whether a field has another value than an array has at its position.
- * @typedef {{ [FIELDS]: string[], [KNOWN]?: Set<string>, [DIFFERS](values: unknown[]): boolean, [field: string]: unknown }} Kind
+ * @typedef {{ [FIELDS]: string[], [KNOWN]?: Set<string>, [FIXED]?: true, [DIFFERS](values: unknown[]): boolean, [field: string]: unknown }} Kind
  */
 
 /**
@@ -214,7 +215,7 @@ const base = Object.create(Object.prototype);
 function get(_, name, tuple) {
   if (typeof name === 'symbol' || name in base) return Reflect.get(base, name, tuple);
   const known = kindOf(tuple)[KNOWN];
-  if (!known || known.has(name) || /^\d+$/.test(name) || !isMistake(name, get, known)) return undefined;
+  if (!known || known.has(name) || /^\d+$/.test(name) || !isMistake(name, get, known, kindOf(tuple)[FIXED])) return undefined;
   throw noField(tuple, name);
 }
 Object.setPrototypeOf(Tuple.prototype, new Proxy(base, { get }));
@@ -247,6 +248,24 @@ function classOf(fields, size, known) {
 }
 
 /**
+ * Returns classOf for the rows of a table. They have no properties of a tuple that would hide a missing field, and always have the same fields, so
+ * user code that allows for a missing one is mistaken too.
+ * @param {string[]} fields
+ */
+function rowClassOf(fields) {
+  const made = classOf(fields, fields.length, new Set(fields));
+  const refuse = /** @type {(name: string) => PropertyDescriptor} */ (name) => ({
+    /** @this {Tuple} */
+    get() {
+      throw noField(this, name);
+    },
+  });
+  for (const name of ['id', 'task', 'component', 'stream']) if (!fields.includes(name)) Object.defineProperty(made.prototype, name, refuse(name));
+  Object.defineProperty(made.prototype, FIXED, { value: true });
+  return made;
+}
+
+/**
  * Generates the code that names each field, because V8 is several times slower with computed names.
  * @param {string[]} fields
  * @returns {{ made: ReturnType<typeof classOf>, differs: Kind[typeof DIFFERS] }}
@@ -275,4 +294,4 @@ function isTick(source) {
   return source.stream === '__tick' && source.comp === '__system';
 }
 
-module.exports = { Tuple, classOf, currentValues, fieldOf, fieldsOf, idOf, isSettled, settle, isTick, streamOf, valuesOf };
+module.exports = { Tuple, classOf, currentValues, fieldOf, fieldsOf, idOf, isSettled, settle, isTick, rowClassOf, streamOf, valuesOf };

@@ -23,7 +23,7 @@ const mostRows = 4096
 
 // blockWriter is what the writer of a session needs for blocks.
 type blockWriter struct {
-	on     bool // the process takes blocks
+	on     bool // the process takes blocks; with rows.Arrays it gets their rows in batches instead
 	rows   session.RowEncoder
 	width  int          // the number of fields of the inputs
 	parts  []encodedRun // of the current batch
@@ -40,6 +40,10 @@ type encodedRun struct {
 }
 
 func (s *boltSession) prepareBlocks() {
+	if s.takesNumberedRows() {
+		s.blocks.rows.Arrays, s.numbered = true, &numberedReader{resultReader: newResultReader(s)}
+		return
+	}
 	if !s.p.Extension().Has(multilang.FeatureBlock) {
 		return
 	}
@@ -67,7 +71,7 @@ func (s *boltSession) nextBatch() *transfer.Batch {
 // encodeRuns sets blockWriter.parts. It returns false if the runs of the batch have to be split.
 func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 	w := &s.blocks
-	if !w.on || s.lifetime.most > 0 || s.isolation.on || s.Redeliveries.Blocking() {
+	if !w.on && !w.rows.Arrays || s.lifetime.most > 0 || s.isolation.on || s.Redeliveries.Blocking() {
 		return false
 	}
 	for len(w.parts) < len(batch.Runs) {
@@ -94,6 +98,7 @@ func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 			}
 		}
 		part.block = intake.NewBlock(run.Source, run.Rows, run.Block.Stamps)
+		part.block.Numbered = w.rows.Arrays
 	}
 	return true
 }
@@ -146,13 +151,18 @@ func (s *boltSession) splitRuns(batch *transfer.Batch) *transfer.Batch {
 	return transfer.NewBatch(list, batch.Queued())
 }
 
-// addBlock appends the current part of the batch, which is encoded, to the next write.
-func (s *boltSession) addBlock(id uint64, now time.Time) {
+// addBlock appends the current part of the batch, which is encoded, to the next write. It returns how many IDs that takes.
+func (s *boltSession) addBlock(id uint64, now time.Time) (ids int) {
 	c := &s.bolt.cursor
 	run, part := &c.Batch.Runs[c.Part], &s.blocks.parts[c.Part]
 	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now, Block: part.block})
-	s.out = s.frames.AddRows(s.out, id, run.Source, part.values)
+	if part.block.Numbered {
+		s.out = s.frames.AddArrays(s.out, id, run.Source, part.values)
+	} else {
+		s.out = s.frames.AddRows(s.out, id, run.Source, part.values)
+	}
 	c.TakePart()
+	return s.added[len(s.added)-1].IDs()
 }
 
 // encode appends a single tuple to the next write.

@@ -212,10 +212,24 @@ func (r *resultReader) emitResults(n int, stamp acker.Stamp, row []byte) {
 			r.emitJSON(r.message.JSON(row), stamp)
 			continue
 		}
-		r.block.Stamps = append(r.block.Stamps, stamp)
-		if r.block.Len() == tree.MostShared || r.block.Size() >= resultBytes {
-			r.send()
-		}
+		r.addedResult(stamp)
+	}
+}
+
+// emitArray is emitResults for one result, as the text of a tuple.
+func (r *resultReader) emitArray(text []byte, stamp acker.Stamp) {
+	if r.packs && r.block.AddArray(text, r.arity) {
+		r.addedResult(stamp)
+		return
+	}
+	r.send()
+	r.emitJSON(text, stamp)
+}
+
+func (r *resultReader) addedResult(stamp acker.Stamp) {
+	r.block.Stamps = append(r.block.Stamps, stamp)
+	if r.block.Len() == tree.MostShared || r.block.Size() >= resultBytes {
+		r.send()
 	}
 }
 

@@ -53,8 +53,9 @@ type boltSession struct {
 
 	withheld   *withheldResults // nil: the component is no function whose results stay in order
 	blocks     blockWriter
-	results    *resultReader // nil: the process takes no blocks
-	blockError *childError   // see handleError
+	results    *resultReader   // nil: the process takes no blocks
+	numbered   *numberedReader // nil: it gets no rows of blocks in its batches
+	blockError *childError     // see handleError
 	flow       flowControl
 	kept       keptTuples
 	sample     ackSample
@@ -164,11 +165,18 @@ func (s *boltSession) serve(ctx context.Context) error {
 // has all of a frame or nothing.
 func (s *boltSession) handleInside(m *multilang.Message) {
 	s.enter()
+	if s.numbered != nil && s.numbered.handle(m) {
+		s.spoke = true
+		return
+	}
 	s.handle(m)
 }
 
 func (s *boltSession) replyInside() {
 	if s.inside {
+		if s.numbered != nil {
+			s.numbered.leaveRows()
+		}
 		s.releaseOld()
 		s.BoundLoose()
 	}
@@ -283,12 +291,12 @@ func (s *boltSession) fill() (more bool) {
 			if s.Settings.Tick > 0 && s.ticksAroundRetry() {
 				id = s.InFlight.NextID()
 			}
-			if s.add(id, now) {
+			if ids := s.add(id, now); ids > 0 {
 				enough = s.countTuple() && !s.last
 				if s.isolation.handedOver(id, now) || s.fillsRound(now) || s.sample.handedOver(now) {
 					break
 				}
-				id++
+				id += uint64(ids)
 			}
 		}
 		s.record()
@@ -308,20 +316,19 @@ func (s *boltSession) fill() (more bool) {
 func (s *boltSession) hasRoom() bool { return len(s.out)+s.frames.Buffered() < writeBytes }
 
 // add appends the next tuple or block of the batch to the next write, with the ID that it will get in flight. A tuple that cannot be encoded for the child fails.
-// It returns false if the tuple has to wait for a failed one, and has not used the ID.
-func (s *boltSession) add(id uint64, now time.Time) bool {
+// It returns how many IDs it has used: none if the tuple has to wait for a failed one.
+func (s *boltSession) add(id uint64, now time.Time) (ids int) {
 	c, t := &s.bolt.cursor, &s.bolt.tuple
 	if !c.Next(t) {
 		c.NextPart(s.p.PID())
 		if len(c.Batch.Runs) > 0 && s.blocks.parts[c.Part].block != nil {
-			s.addBlock(id, now)
-			return true
+			return s.addBlock(id, now)
 		}
 		c.Next(t)
 	}
 	if s.Redeliveries.Blocking() && s.Withhold(c.Batch.Again(c.Part, t), func() acker.Lineage { return *c.Lineage }) {
 		c.Uncount()
-		return false
+		return 0
 	}
 	s.added = append(s.added, intake.Tuple{Lineage: *c.Lineage, Input: c.Input, Since: now})
 	if s.Redeliveries != nil {
@@ -339,7 +346,7 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 	}
 	err := s.encode(id, s.withheld.handOver(id, t))
 	if err == nil {
-		return true
+		return 1
 	}
 	s.out = s.frames.End(s.out) // because the IDs within a frame are consecutive
 	reason := fmt.Sprintf("a tuple of %s can't be given to another process: %v", t.Source.Component, err)
@@ -355,7 +362,7 @@ func (s *boltSession) add(id uint64, now time.Time) bool {
 		answers.Answer(f, s.cause(id, reason))
 	})
 	answers.Flush()
-	return true
+	return 1
 }
 
 // record enters the added tuples in the table of those in flight. Its lock is taken once for all, because the reader needs it too.

@@ -162,7 +162,7 @@ func (c *Child) spec() (child.Spec, error) {
 	if c.Memory.Table != nil {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureEvict)
 	}
-	if c.Settings.Acks && (c.AnswersAtOnce || c.Component.IsSQLFunction() && task.Concurrency(c.Component) == 1) {
+	if c.Settings.Acks && (c.AnswersAtOnce && c.Component.OnlyComputes() || c.Component.IsSQLFunction() && task.Concurrency(c.Component) == 1) {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureBlock)
 	}
 	if len(c.Component.MeasuredSteps()) > 0 {

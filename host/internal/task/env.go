@@ -208,9 +208,14 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	}
 	w.TakesRuns, w.queues, w.observe = goCode, queues, observe
 	w.isCarried, w.limitedFor = func() bool { return w.Drain.State().Carried() }, 1
+	obsolete := map[*plan.Component]*redelivery.ObsoleteCalls{}
 	for _, t := range w.Own {
 		t.Answers, t.Memory.oldestInFlight = t.NewAnswers(), func() time.Time { return t.InFlight.Oldest() }
 		t.Out = w.newEmitter(t.Component, t.ID, t.held, func() bool { return t.Gate.Closed() || t.Mailbox != nil }) // all tasks of a round would wait
+		if signature := plan.Names(t.Component.Config[gstorm.CallSignature]); signature != nil {
+			obsolete[t.Component] = cmp.Or(obsolete[t.Component], redelivery.NewObsoleteCalls(signature))
+			t.obsolete, t.Out.Watcher = obsolete[t.Component], obsolete[t.Component]
+		}
 		if t.Component.HasTimers() {
 			t.Memory.Timers, t.Memory.Shared = newTimers(t, w.Trackers[t.ID]), true
 			w.Watermarks.AddBolt(t.Reporter, w.Trackers[t.ID], t.Memory.Timers.tell)
@@ -350,5 +355,6 @@ func (w *Env) takesValues(c *plan.Component) bool {
 // TakesBlocks reports whether the tasks of a component in child processes take blocks, and count as Task.AnswersAtOnce. They answer each tuple
 // when its call returns, and with checkpoints and dead letters no tuple fails its tree.
 func (w *Env) TakesBlocks(c *plan.Component) bool {
-	return w.Checkpoints != nil && w.Letters != nil && w.Manual == nil && c.OnlyComputes() && Concurrency(c) == 1 && (c.IsSQLFunction() || !w.takesValues(c))
+	answersInTurn := (c.OnlyComputes() || c.OnlyKeepsState()) && Concurrency(c) == 1
+	return w.Checkpoints != nil && w.Letters != nil && w.Manual == nil && answersInTurn && (c.IsSQLFunction() || !w.takesValues(c))
 }

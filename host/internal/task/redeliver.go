@@ -72,6 +72,7 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 			return batch
 		}
 	}
+	t.obsolete.Tidy(t.Redeliveries)
 	if !t.Redeliveries.Empty() {
 		t.releasing.Store(true) // storing dead letters can take so long that the run would count as stalled
 		due := t.Redeliveries.Take(all, func(id uint64) bool { return t.InFlight.Has([]uint64{id}) })
@@ -80,6 +81,7 @@ func (t *Task) takeBatch(all bool) *transfer.Batch {
 			t.WakeUp()
 		}
 		if tuples := t.giveUp(&due); len(tuples) > 0 {
+			t.obsolete.Disarm(tuples)
 			if batch := timers.repeat(transfer.NewBatch(tuples, t.Env.Now())); batch != nil {
 				return batch
 			}
@@ -108,6 +110,9 @@ func (t *Task) BlockedInFlight() map[string][]uint64 {
 			if key := t.KeyOf(tuple); t.Redeliveries.Blocks(key) {
 				ids[key] = append(ids[key], id)
 			}
+			if f.IDs() > 1 {
+				id++
+			}
 		}
 	})
 	return ids
@@ -122,6 +127,7 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 	}
 	key := t.KeyOf(f.Again.Tuple)
 	if id != 0 && t.Redeliveries.Blocks(key) {
+		t.reportWaiting(&f.Lineage)
 		t.redeliver(key, t.Answers.Postpone(f, t.Out.Random), nil, id)
 		return
 	}
@@ -256,6 +262,13 @@ func (t *Task) ReportRetry(l *acker.Lineage) {
 	}
 }
 
+// reportWaiting is ReportRetry for a tuple behind a failed one of its key, if it may share its tree. Otherwise one stuck key would stop the source.
+func (t *Task) reportWaiting(l *acker.Lineage) {
+	if t.AnswersAtOnce {
+		t.ReportRetry(l)
+	}
+}
+
 // reportsRetry reports whether the spout's ledger learns of a retry at a tuple's failure with this number.
 func (t *Task) reportsRetry(failures int) bool {
 	if t.AnswersAtOnce {
@@ -282,6 +295,9 @@ func (t *Task) redeliver(key string, d transfer.Delivery, cause *acker.Cause, id
 	}
 	t.Memory.Timers.awaitRetry(&d)
 	t.Redeliveries.Add(key, &d, due, id, cause)
+	if cause != nil {
+		t.obsolete.Failed(d.Tuple, t.Redeliveries)
+	}
 }
 
 // Withhold keeps a tuple from the component if its key is blocked, and reports whether it has. own returns the lineage that the tuple
@@ -292,6 +308,7 @@ func (t *Task) Withhold(d transfer.Delivery, own func() acker.Lineage) bool {
 		return false
 	}
 	d.Lineage = own()
+	t.reportWaiting(&d.Lineage)
 	t.Memory.Timers.awaitRetry(&d)
 	return t.Redeliveries.Withhold(key, redelivery.Admitted, &d)
 }

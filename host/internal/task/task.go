@@ -83,7 +83,8 @@ type Task struct {
 	carried         atomic.Int64  // number of its tuples in the last checkpoint
 	restored        *restoredTree // nil: it has no tuples of an earlier run
 	stuck           stuckTuples
-	unanchored      func() // see unanchoredBy
+	obsolete        *redelivery.ObsoleteCalls // nil: the component is no function of SQL
+	unanchored      func()                    // see unanchoredBy
 	Answers         *intake.Answers
 	InFlight        *intake.InFlight   // nil for spouts
 	Redeliveries    *redelivery.Tuples // nil for spouts, and where failed tuples fail their trees

@@ -33,12 +33,16 @@ func (r *Reader) Read(t *gstorm.Tuple) ([]byte, error) {
 	}
 	text := append(r.text[:0], '[')
 	for i, name := range r.Fields {
+		if i > 0 {
+			text = append(text, ',')
+		}
+		if plain, is := plainText(t, name); is {
+			text = append(append(append(text, '"'), plain...), '"')
+			continue
+		}
 		value, err := t.Value(name)
 		if err != nil {
 			return nil, badtuple.Mark(err)
-		}
-		if i > 0 {
-			text = append(text, ',')
 		}
 		if text, err = appendValue(text, value); err != nil {
 			return nil, badtuple.Mark(fmt.Errorf("the value of %s can't be a key: %w", name, err))
@@ -46,6 +50,17 @@ func (r *Reader) Read(t *gstorm.Tuple) ([]byte, error) {
 	}
 	r.text = append(text, ']')
 	return r.text, nil
+}
+
+// plainText returns a field of a packed tuple without decoding it, if it is a string that needs no escapes.
+func plainText(t *gstorm.Tuple, field string) (text []byte, ok bool) {
+	if t.Packed == nil || t.Values != nil {
+		return nil, false
+	}
+	if place := t.Source.Fields.Index(field); place >= 0 {
+		text, ok = packed.String(t.Packed, place)
+	}
+	return text, ok && jsontext.Plain(text) == len(text)
 }
 
 // Append appends the key that consists of some values to dst.

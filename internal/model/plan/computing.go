@@ -23,6 +23,11 @@ func (c *Component) OnlyComputes() bool {
 	return c.IsSQLFunction() || len(c.Fused) > 0 && c.Fused[0].Op != "aggregate" && !c.KeepsState()
 }
 
+// OnlyKeepsState reports whether the component is a bolt of gstorm's libraries with state, and without timers. It answers a tuple when its handler returns.
+func (c *Component) OnlyKeepsState() bool {
+	return c.Implementation.Type == gstorm.FileImplementation && c.Kind == gstorm.BoltKind && c.KeepsState() && !c.HasTimers() && !c.FeedsBack()
+}
+
 // MeasuredSteps returns the steps of a flow whose figures the component's tasks report.
 func (c *Component) MeasuredSteps() []gstorm.Step {
 	if len(c.Fused) > 0 {

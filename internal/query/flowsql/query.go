@@ -84,7 +84,8 @@ func Compile(t *gstorm.Topology, output int, env job.Environment) (components []
 	c.env.Stream = func(name string) (*job.Stream, error) {
 		stream, err := env.Stream(name)
 		if key, isRead := c.keys[name]; isRead && stream != nil {
-			stream.Key = key
+			source := t.Component(stream.Component) // the key of a running value may be null
+			stream.Key, stream.NeedsKey = key, source != nil && source.Kind == gstorm.SpoutKind
 		}
 		return stream, err
 	}

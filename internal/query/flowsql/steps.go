@@ -168,6 +168,9 @@ var (
 	windowAggregate = regexp.MustCompile(`^(count\(\)|(mean|distinct|list|first|last)\()`)
 )
 
+// wholeMean matches an expression that is a float in windows, and for TypeScript.
+var wholeMean = regexp.MustCompile(`^mean\(([^()]*)\)$`)
+
 // aggregate translates a count, sum or aggregate.
 func (c *script) aggregate(s *gstorm.TableStep, in *relation) *relation {
 	need(s, in, s.By...)
@@ -185,6 +188,7 @@ func (c *script) aggregate(s *gstorm.TableStep, in *relation) *relation {
 		items = append(items, syntax.Quote(name))
 	}
 	for i, expression := range expressions[:min(len(expressions), len(s.Fields))] {
+		expression = wholeMean.ReplaceAllString(expression, "CAST(avg($1) AS DOUBLE)")
 		expression = windowAggregate.ReplaceAllStringFunc(expression, func(call string) string { return inSQL[call] })
 		items = append(items, fmt.Sprintf("(%s\n) AS %s", expression, syntax.Quote(s.Fields[i])))
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 	"github.com/gstorm/gstorm/internal/value/packed"
@@ -189,18 +190,19 @@ func inputFields(in planner.Input) (fields []string) {
 // query is the bolt of a stage without state. What it emits is anchored to its tuple.
 type query struct {
 	catalog.NoTicks
-	plan     *planner.Plan
-	stage    *planner.Stage
-	flow     *operator.Flow
-	sources  []gstorm.Source
-	typed    []*typed.Converter // for each input, of the values of a row; nil: it has no declared types
-	places   [][]int            // for each input, where a tuple has the values of a row
-	change   [1]operator.Change // of the current tuple
-	values   []any              // of the last result
-	exporter value.Exporter
-	call     callTuple
-	source   *gstorm.Source // of the last tuple
-	input    int            // its number; -1: it is none of the query's
+	plan      *planner.Plan
+	stage     *planner.Stage
+	flow      *operator.Flow
+	sources   []gstorm.Source
+	typed     []*typed.Converter // for each input, of the values of a row; nil: it has no declared types
+	places    [][]int            // for each input, where a tuple has the values of a row
+	keyPlaces []int              // for each input, see requiredKeyPlace
+	change    [1]operator.Change // of the current tuple
+	values    []any              // of the last result
+	exporter  value.Exporter
+	call      callTuple
+	source    *gstorm.Source // of the last tuple
+	input     int            // its number; -1: it is none of the query's
 
 	context      *gstorm.TaskContext
 	numbers      numberWatch
@@ -231,7 +233,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 		for _, field := range inputFields(in) {
 			places = append(places, q.sources[i].Fields.Index(field))
 		}
-		q.places = append(q.places, places)
+		q.places, q.keyPlaces = append(q.places, places), append(q.keyPlaces, requiredKeyPlace(in))
 		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.sources[i].Types, nil, true))
 	}
 	return nil
@@ -324,6 +326,9 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		default:
 			return nil, badtuple.Mark(fmt.Errorf("its operation is %.20q, and not insert, update or delete: convert it with map before table", fmt.Sprint(operation)))
 		}
+		if place := q.keyPlaces[input]; place >= 0 && change.Sign != 0 && change.Row[place] == nil {
+			return nil, badtuple.Mark(fmt.Errorf("its key %s is null or missing, so it would replace all other such rows", table.Key[0].Text))
+		}
 	}
 	return q.change[:], nil
 }
@@ -340,6 +345,18 @@ func (q *query) noteSnapshot(input int, t *gstorm.Tuple, row value.Row) {
 		isSnapshot, _ := t.Value(rowkind.SnapshotRow) // the tuple was decoded before
 		q.fromSnapshot = isSnapshot == true
 	}
+}
+
+// requiredKeyPlace returns where the rows of a table have its primary key, if that is one column with NOT NULL; otherwise -1.
+func requiredKeyPlace(in planner.Input) int {
+	if in.Table == nil || len(in.Table.Key) != 1 {
+		return -1
+	}
+	key := in.Table.Key[0].Text
+	if !slices.ContainsFunc(in.Table.Columns, func(c syntax.Column) bool { return c.NotNull && c.Name.Text == key }) {
+		return -1
+	}
+	return slices.Index(inputFields(in), key)
 }
 
 // clock returns the processing time, or 0 if rows do not depend on it.

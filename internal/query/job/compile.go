@@ -82,6 +82,8 @@ type Stream struct {
 	Time string
 	// Key has the fields by which its tuples replace and delete rows; nil: they are events.
 	Key []string
+	// NeedsKey says that a row fails if its Key is one field, and null.
+	NeedsKey bool
 }
 
 // Job is a compiled script.
@@ -522,6 +524,8 @@ func (c *compiler) stream(t *planner.Table, name string, at int) (columns []stri
 		case s.Key != nil && !rowkind.IsColumn(field):
 		case s.Key == nil && field == s.Time:
 			columns = append(columns, quoted+" TIMESTAMP", "WATERMARK FOR "+quoted+" AS "+quoted)
+		case s.NeedsKey && slices.Equal(s.Key, []string{field}):
+			columns = append(columns, quoted+" "+typed.Text(columnType(typed.Of(s.Types, field)))+" NOT NULL")
 		default:
 			columns = append(columns, quoted+" "+typed.Text(columnType(typed.Of(s.Types, field))))
 		}

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
@@ -44,6 +45,15 @@ func Key(text string, numbers []string) string {
 		return "[]"
 	}
 	return string(encoded)
+}
+
+// Version returns the key of a row that updates, and a number that rises with its changes. The number is 0 for any other row.
+func Version(text string, signature []string) (key string, number int64) {
+	row := read(text)
+	if len(row) != len(signature)-1+operator.MessageValues {
+		return "", 0
+	}
+	return operator.VersionOf(row)
 }
 
 // Columns returns the values that the query reads, by name.

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"encoding/base64"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -14,7 +15,7 @@ const (
 	messagePrevious = iota // the number of the message before; 0: there is none
 	messageNumber
 	messageAdds     // whether the row is added or retracted
-	messageReplaces // the row that an added one replaces, if rows have no key; otherwise null
+	messageReplaces // the row that an added one replaces, if rows have no key; otherwise a text of the key
 
 	// MessageValues is the number of values that Calls appends to a row.
 	MessageValues
@@ -23,6 +24,16 @@ const (
 // NeedsCall reports whether a row of Calls is added, and so needs a result.
 func NeedsCall(message value.Row) bool {
 	return message[len(message)-MessageValues+messageAdds] == true
+}
+
+// VersionOf returns the key of a message's row and the message's number, which is 0 if rows have no key.
+func VersionOf(message value.Row) (key string, number int64) {
+	more := message[len(message)-MessageValues:]
+	key, hasKey := more[messageReplaces].(string)
+	if hasKey {
+		number, _ = more[messageNumber].(int64)
+	}
+	return key, number
 }
 
 // Calls makes messages for Results of a changelog. It needs Context.Now, and one task.
@@ -47,7 +58,9 @@ func (o *Calls) Apply(c *Context, _ int, changes []Change) (messages []Change) {
 				continue
 			}
 			var replaces any
-			if partners[i] >= 0 && o.Key == nil {
+			if o.Key != nil {
+				replaces = base64.StdEncoding.EncodeToString([]byte(keyOf(change.Row, o.Key)))
+			} else if partners[i] >= 0 {
 				replaces = changes[partners[i]].Row
 			}
 			messages = append(messages, Change{append(slices.Clip(change.Row), previous, number, sign > 0, replaces), 1})

@@ -90,6 +90,34 @@ func (e *Elements) AppendPlain(dst []byte) []byte {
 	return dst
 }
 
+// AppendColumns appends the values of a row with tabs between them. It returns false unless all are integers, json.Number, or short strings without
+// control characters and backslashes.
+func AppendColumns(dst, row []byte) (_ []byte, ok bool) {
+	e, err := ElementsOf(row)
+	if err != nil || e.Left == 0 {
+		return nil, false
+	}
+	rest := row[e.r.at:]
+	for range e.Left {
+		size := shortText(rest)
+		switch {
+		case size > 0 && rest[0] == tagString && !slices.ContainsFunc(rest[2:size], func(c byte) bool { return c < ' ' || c == '\\' }),
+			size > 0 && rest[0] == tagNumber && jsontext.IsNumber(box.View(rest[2:size])):
+			dst = append(dst, rest[2:size]...)
+		case len(rest) > 0 && (rest[0] == tagInt || rest[0] == tagInt64):
+			n, length := binary.Varint(rest[1:])
+			if length <= 0 {
+				return nil, false
+			}
+			dst, size = jsontext.AppendInt(dst, n), 1+length
+		default:
+			return nil, false
+		}
+		dst, rest = append(dst, '\t'), rest[size:]
+	}
+	return dst[:len(dst)-1], len(rest) == 0
+}
+
 // Field is one packed value.
 type Field []byte
 
@@ -152,6 +180,21 @@ func (b *Block) AddScalars(text []byte, given []Field, last []byte) (rest []byte
 	}
 	b.end(row)
 	return text, true
+}
+
+// AddArray is AddScalars for a whole array with so many elements, of which there is at least one.
+func (b *Block) AddArray(text []byte, arity int) bool {
+	row := binary.AppendUvarint(append(b.bytes, 0, 0, ofValues), uint64(arity))
+	for range arity {
+		var size int
+		row, size = appendJSONScalar(row, text[1:])
+		text = text[1+size:]
+		if size == 0 || text[0] != ',' && text[0] != ']' {
+			return false
+		}
+	}
+	b.end(row)
+	return true
 }
 
 // appendJSONScalar packs the first value of a text, and returns its size there; 0: it can't be packed.

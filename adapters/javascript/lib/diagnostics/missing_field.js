@@ -29,8 +29,9 @@ const places = new Map(); // the results of isMistake
  * @param {string} name
  * @param {Function} trap the function that the access has called
  * @param {Set<string>} fields
+ * @param {boolean} [areFixed] no tuple can have other fields, so code that handles the absence is mistaken too
  */
-function isMistake(name, trap, fields) {
+function isMistake(name, trap, fields, areFixed) {
   const site = callSite(trap);
   const file = site?.getFileName();
   if (!site || !file || !position.isForeign(file) || file.includes('/node_modules/')) return false;
@@ -38,7 +39,8 @@ function isMistake(name, trap, fields) {
   const place = `${file}:${line}:${column}`;
   const known = places.get(place);
   if (known !== undefined) return known;
-  const use = useAt(name, file, line, column);
+  const written = useAt(name, file, line, column);
+  const use = written && areFixed ? 'required' : written;
   places.set(place, use === 'required');
   if (use === 'optional') warnOfNearMiss(name, [...fields], position.at(file, line));
   return use === 'required';

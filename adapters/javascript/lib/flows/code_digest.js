@@ -8,17 +8,31 @@ const path = require('node:path');
 /** Matches the line that declares a variable with a literal. */
 const LITERAL = /^[ \t]*(?:export )?(?:const|let) (?<name>\w+)(?::[^=\n]+)? = (?<text>(?:[-\d'"`[{]|true|false|new (?:Decimal|Set|Map)\().*)/gm;
 
-/** Matches a function or a variable at the top level, with its further lines. */
-const DECLARATION = /^(?:export )?(?:(?:async )?function|const(?= \w+ = (?:async )?(?:[([{]|\w+ =>))) (?<name>\w+)(?<text>.*(?:\n[ \t)\]}].*|\n(?=\n))*)/gm;
+/** Matches a function, class or variable at the top level, with its further lines. */
+const DECLARATION = /^(?:export )?(?:(?:async )?function|class|const|let) (?<name>\w+)(?<text>.*(?:\r?\n[ \t)\]}].*|\r?\n(?=\r?\n))*)/gm;
 
+const JSON_IMPORT = /^import (\w+) from ['"](\.[^'"]+\.json)['"]/gm;
+const READ_FILE = /\b(?:readFileSync|require)\((?:new URL\()?['"]([^'"]+\.(?:json|ya?ml|csv))['"]/g;
+const VARIABLE = /\bprocess\.env(?:\.|\[['"])(\w+)/g;
 const RELATIVE_IMPORT = /(?:from |require\()['"](\.\.?\/[^'"]+)/g;
 const CLOCK = /\bDate\.now\(|\bnew Date\(\)/;
 
 /** @type {Map<string, Record<string, string>[]>} */
 const declarations = new Map();
 
-/** @param {string} file */
-const read = (file) => (fs.statSync(file, { throwIfNoEntry: false })?.isFile() ? fs.readFileSync(file, 'utf8') : '');
+const LARGEST_FILE = 1 << 20;
+
+/**
+ * Returns the text of a file; it is empty if the file is large, or can't be read.
+ * @param {string} file
+ */
+function read(file) {
+  try {
+    return fs.statSync(file).size <= LARGEST_FILE ? fs.readFileSync(file, 'utf8') : '';
+  } catch {
+    return '';
+  }
+}
 
 /**
  * Returns the name and the text of the declarations in a file, and in those of the project that it imports.
@@ -29,14 +43,16 @@ function declarationsFor(file) {
     const own = read(file);
     const imported = [...own.matchAll(RELATIVE_IMPORT)].map(([, name]) => path.resolve(path.dirname(file), name));
     const texts = [own, ...imported.map((name) => read(name) || read(name.replace(/(\.js)?$/, '.ts')) || read(`${name}.js`))];
-    declarations.set(file, texts.flatMap((text) => [...text.matchAll(LITERAL), ...text.matchAll(DECLARATION)].map((match) => match.groups ?? {})));
+    const written = texts.flatMap((text) => [...text.matchAll(LITERAL), ...text.matchAll(DECLARATION)].map((match) => match.groups ?? {}));
+    const data = [...own.matchAll(JSON_IMPORT)].map(([, name, from]) => ({ name, text: read(path.resolve(path.dirname(file), from)) }));
+    declarations.set(file, [...written, ...data]);
   }
   return declarations.get(file) ?? [];
 }
 
 /**
  * Returns the keys code and reads_clock of a step. The digest is of a function's source text without whitespace and lines of comments, and of the
- * literals and functions that it names.
+ * declarations, data files and environment variables that it names.
  * @param {Function} call
  * @param {string} [file] that of its step
  */
@@ -47,9 +63,12 @@ function describeCode(call, file) {
     for (const declared of file ? declarationsFor(file) : []) if (names.has(declared.name)) texts.add(declared.text);
   }
   const code = [...texts].join('\n').replace(/^\s*\/\/.*/gm, '');
+  const files = [...code.matchAll(READ_FILE)].map(([, name]) => read(name) || read(path.resolve(path.dirname(file ?? ''), name)));
+  const variables = [...code.matchAll(VARIABLE)].map(([, name]) => process.env[name]);
   let hash = 0;
-  for (const character of code.replace(/\s/g, '')) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;
-  return { code: hash.toString(16), reads_clock: CLOCK.test(code) || undefined };
+  for (const character of [code, ...files, ...variables].join().replace(/\s/g, '')) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;
+  const functions = [...texts].filter((text) => /=>|\breturn\b/.test(text)); // a constant reads the clock only once
+  return { code: hash.toString(16), reads_clock: functions.some((text) => CLOCK.test(text)) || undefined };
 }
 
 module.exports = { describeCode };

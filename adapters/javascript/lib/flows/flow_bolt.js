@@ -10,7 +10,7 @@ const { located } = require('../runtime/results');
 const { RowTypos } = require('../diagnostics/row_typos');
 const { StepMeter } = require('./step_meter');
 const { isThenable } = require('../runtime/thenable');
-const { classOf, currentValues, fieldsOf, valuesOf } = require('../tuple');
+const { classOf, currentValues, fieldsOf, rowClassOf, valuesOf } = require('../tuple');
 const { warnOnce } = require('../diagnostics/warn_once');
 
 // How many results of an each are checked for its field among other keys. A mistake shows in the first ones.
@@ -27,7 +27,7 @@ const WATCHED_RESULTS = 16;
  * What gstorm says about a step: the fields of its results, the name of the step before it, and the types that it declares.
  * @typedef {{ emits: string[], source: string, types?: Record<string, Type> }} Plan
  */
-/** @typedef {Omit<Step, 'types'> & Plan} PlannedStep */
+/** @typedef {Omit<Step, 'types'> & Plan & { overTable?: boolean }} PlannedStep */
 /** @typedef {unknown[]} Row */
 /** @typedef {(rows: Row[], ctx: BoltContext) => Row[] | Promise<Row[]>} Stage the result is a promise if the user's function returns one */
 
@@ -183,8 +183,8 @@ function stagesOf(steps, fields) {
  * @param {PlannedStep} step
  * @param {string[]} fields
  */
-function caller({ op, call, versions, source: comp }, fields) {
-  const Made = classOf(fields, fields.length, new Set(fields));
+function caller({ op, call, versions, source: comp, overTable }, fields) {
+  const Made = overTable ? rowClassOf(fields) : classOf(fields, fields.length, new Set(fields));
   const source = { comp, stream: outputs.DEFAULT, task: 0 };
   const handler = /** @type {Function} */ (call);
   if (versions) return (/** @type {Row} */ row, /** @type {unknown} */ value = undefined) => handler(value, new Made(0, row, source));

@@ -2,9 +2,12 @@
 from __future__ import annotations
 
 import re
+import sys
+from datetime import date
 from dis import findlinestarts
 from linecache import getline
 from numbers import Number
+from os import environ
 from os.path import dirname
 from types import FunctionType, ModuleType
 from typing import Any
@@ -43,12 +46,17 @@ def _source(function: FunctionType) -> str:
 
 
 def _outer_values(function: FunctionType, directory: str) -> list[Any]:
-    """Returns the values of a function's globals, defaults and closure, and what it names of the modules in a directory."""
+    """Returns the values of a function's globals, defaults and closure, and what it names of the environment and a directory."""
     names = function.__code__.co_names
     values = [function.__globals__.get(name) for name in names]
     for module in [value for value in values if isinstance(value, ModuleType)]:
-        if dirname(vars(module).get("__file__") or "/") == directory:
+        if _is_from(module, directory):
             values.extend(map(vars(module).get, names))
+    for value in list(values):
+        if isinstance(value, type) and _is_from(sys.modules.get(value.__module__), directory):
+            values.extend(getattr(member, "__func__", member) for name, member in vars(value).items() if name[:2] != "__")
+    if "environ" in names or "getenv" in names:
+        values.extend(environ.get(name) for name in function.__code__.co_consts if isinstance(name, str) and name.isidentifier())
     values.extend(function.__defaults__ or ())
     for cell in function.__closure__ or ():
         try:
@@ -58,9 +66,13 @@ def _outer_values(function: FunctionType, directory: str) -> list[Any]:
     return values
 
 
+def _is_from(module: ModuleType | None, directory: str) -> bool:
+    return module is not None and dirname(vars(module).get("__file__") or "/") == directory
+
+
 def _text(value: Any, depth: int = 0) -> str:
     """Returns a text of a small value that each process finds; it is empty for others."""
-    if isinstance(value, (Number, str)):
+    if isinstance(value, (Number, str)) or type(value) is date:
         try:
             return repr(value)
         except ValueError:  # a number with more digits than Python prints

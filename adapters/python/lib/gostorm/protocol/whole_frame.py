@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 from itertools import chain
+from json import JSONEncoder
 
 from gostorm.protocol.batch_frame import LIMIT, NOBODY, BatchFrame, taken
 
@@ -10,6 +11,15 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
     from gostorm.protocol.batch_frame import _Head
+
+
+class PlainRow(tuple):  # type: ignore[type-arg]
+    """The number of a tuple, and the plain values of its only emit. It is encoded together with others."""
+
+    __slots__ = ()
+
+
+_encode = JSONEncoder(check_circular=False, separators=(",", ":")).encode
 
 
 class WholeFrame(BatchFrame):
@@ -56,12 +66,17 @@ class WholeFrame(BatchFrame):
         self.finished_size = 0
         finished, fails = taken(self.finished), taken(self.fails)
         width = 1 + self.results
-        rows = list(chain.from_iterable(finished[::width]))
+        emits = list(filter(None, finished[::width]))
         if self._takes_all() and self.rows:
             self.size = 0
-            rows += self._take_rows()
+            emits += filter(None, [self._take_rows()])
         acks, more = self.more(*[finished[index::width] for index in range(1, width)]) if finished else ([], "")
-        return self.message(rows, fails, acks, more, sync)
+        kinds = set(map(type, emits))
+        if kinds == {PlainRow}:
+            return self.message([], fails, acks, f',"emits":[{{"tuples":{_encode(emits)}}}]{more}', sync)
+        if PlainRow in kinds:
+            emits = [[(each[0], [_encode(each[1])[1:-1]])] if type(each) is PlainRow else each for each in emits]
+        return self.message(list(chain.from_iterable(emits)), fails, acks, more, sync)
 
     def more(self, *results: list[Any]) -> tuple[list[int], str]:
         """Returns what results add to a message: the acked tuples, and other keys and values as in BatchFrame.message. results: a

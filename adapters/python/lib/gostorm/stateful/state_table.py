@@ -4,6 +4,7 @@ from __future__ import annotations
 import json
 from collections import OrderedDict, deque
 from functools import partial
+from json.encoder import encode_basestring_ascii
 from operator import itemgetter
 from time import monotonic, time
 
@@ -207,7 +208,7 @@ class StateTable:
             self._entries[key] = self._entry(key, text, values)
 
     def _entry(self, key: Key, text: str, values: dict[str, Any]) -> Entry:
-        parts = value_of(text)
+        parts = [key] if type(key) in _OWN_KEYS else value_of(text)
         shown = parts[0] if len(parts) == 1 else parts
         entry = tuple([kind(state, shown, text) for kind, state in zip(self._types, self._states)])
         for held in entry:
@@ -247,6 +248,8 @@ def key_of(values: Sequence[Any]) -> Key:
 
 def key_text(key: Key) -> str:
     """Returns a key as JSON text: an array of values."""
+    if type(key) is str:
+        return f"[{encode_basestring_ascii(key)}]"
     parts = key if type(key) is tuple and len(key) != 1 else (key,)
     return f"[{','.join(part[0] if type(part) is tuple else json.dumps(part) for part in parts)}]"
 

@@ -6,7 +6,7 @@ from itertools import count
 from gostorm.component import declared_states
 from gostorm.errors import StateError
 from gostorm.protocol.batch_frame import LIMIT
-from gostorm.protocol.whole_frame import WholeFrame
+from gostorm.protocol.whole_frame import PlainRow, WholeFrame
 from gostorm.protocol.wire_values import text_of
 from gostorm.runtime.bolt_task import BoltTask, new_tuple
 from gostorm.state import State
@@ -120,6 +120,7 @@ class StateTask(BoltTask):
         add, finished, has_one, blocked = frame.add, frame.finished, self._has_one, self._blocked
         is_async = self.handler.is_async and source.stream != TIMER_STREAM
         origin = component.process_timer if source.stream == TIMER_STREAM else component.process
+        plain_arity = self._plain_arity()
         batch: Sequence[Any] = message["batch"]
         if not batch:
             return
@@ -155,15 +156,19 @@ class StateTask(BoltTask):
                         output = call_with_values(*values)
                     if is_async:
                         output = self.result_of(output)
+                    rows: Sequence[Any] = ()
                     if output is not None:
                         if self._emitted:
                             self.warn_of_ignored_result(origin)
+                        elif type(output) is list and len(output) == plain_arity and _are_plain(output):
+                            rows = PlainRow((number, output[:]))
                         else:
                             self.emit_output(output)
                     if self._is_refused:
                         self._refuse(number, entry)
                         continue
-                    rows = () if output is None and not self._emitted else frame.cut()
+                    if not rows and (output is not None or self._emitted):
+                        rows = frame.cut()
                     held = entry[0]
                     value = held.value
                     kind = type(value) if has_one else None  # the usual values take much less time without add
@@ -200,6 +205,12 @@ class StateTask(BoltTask):
             frame.is_running = False
             component._gostorm_entry = None
             self._anchor_ids = None
+
+    def _plain_arity(self) -> int:
+        """Returns the number of values that a result needs to be a PlainRow; -1: none can."""
+        component = self.component
+        emits_anchored = component._gostorm_emits_returned and component.auto_anchor
+        return len(self._output.fields) if self._output and self._frame.is_json and emits_anchored else -1
 
     def source(self, message: dict[str, Any]) -> Any:
         """See BoltTask.source. The tuples that stand for timers have their names and keys."""
@@ -248,3 +259,16 @@ class StateTask(BoltTask):
             key_fields = ((groupings.get(place[0]) or {}).get(place[1]) or {}).get("fields") or ()
             self._keys[place] = keys_of(self.context.source_fields(*place) or (), key_fields)
         return self._keys[place]
+
+
+def _are_plain(values: list[Any]) -> bool:
+    """Reports whether JSON can write values as they are, and nobody can change them."""
+    for value in values:
+        kind = type(value)
+        if kind is str:
+            if not (value.isascii() or value.isprintable()):
+                return False
+        elif not (kind is int or kind is float) or not -1e300 < value < 1e300:
+            if not (value is None or kind is bool):
+                return False
+    return True

@@ -1,36 +1,53 @@
 # frozen_string_literal: true
 
 module Gstorm
-  # Digests the source text of blocks and the plain values that they name, so that gstorm notices an edit of a step over a table.
+  # Digests the source text of blocks, and the definitions and plain values that they name, so that gstorm notices an edit of a step over a table.
   module CodeDigest
     CLOCK = /\b(Time|Date|DateTime)(\.zone)?\.(now|today|current|yesterday|tomorrow)\b|\.(ago|from_now|past\?|future\?|today\?)/
+
+    # Matches at each line that defines a method, module, class or constant. Its text has the following lines that are indented more.
+    DEFINITION = /^(?=(([ \t]*)(?:def (?:self\.)?(\w+)|(?:module|class) (?:\w+::)*(\w+)|([A-Z]\w*) = ).*(?:\n\2[ \t].*|\n(?=\r?\n)|\n\r)*))/
 
     # Returns the keys code and reads_clock of a step; none if the text is not known. Whitespace and lines with only a comment do not count.
     def self.of(block, negated)
       path, = block&.source_location
       code = path && File.file?(path) && defined?(RubyVM::InstructionSequence) && RubyVM::InstructionSequence.of(block) or return {}
       first, from, last, to = code.to_a[4][:code_location]
-      file = File.binread(path)
-      lines = file.lines[(first - 1)..(last - 1)]
+      lines = File.binread(path).lines[(first - 1)..(last - 1)]
       return {} if lines.nil? || lines.empty?
 
       lines[-1] = lines[-1][0, to]
       lines[0] = lines[0][from..].to_s
       require "zlib"
-      text = with_methods(lines.join, file).lines.grep_v(/\A\s*#/).join
+      own = lines.grep_v(/\A\s*#/).join
+      text = with_definitions(own, path).lines.grep_v(/\A\s*#/).join
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values_in(text, block).select { |value| plain?(value) }.map(&:inspect)]
-      { "code" => parts.reduce(0) { |crc, part| Zlib.crc32(part, crc) }.to_s(16), "reads_clock" => (true if CLOCK.match?(text)) }
+      parts += text.scan(/\bENV(?:\[|\.fetch\()["'](\w+)/).map { |(name)| ENV.fetch(name, "") }
+      reads_clock = CLOCK.match?(with_definitions(own, path, only: /\A\s*def /))
+      { "code" => parts.reduce(0) { |crc, part| Zlib.crc32(part, crc) }.to_s(16), "reads_clock" => reads_clock || nil }
     end
 
-    # Returns a text with the definitions of the methods in a file that it names.
-    def self.with_methods(text, file)
-      methods = file.scan(/^(([ \t]*)def (?:self\.)?(\w+)(?:[?!]?(?:\([^\n]*?\))? = [^\n]*|.*?^\2end\b))/m)
+    # Returns a text with the definitions that it names, from a file and those that the file loads by require_relative. only: matches their texts.
+    def self.with_definitions(text, path, only: //)
+      left = (@definitions ||= {})[path] ||= files_of(path).flat_map { |file| File.binread(file).scan(DEFINITION) }
+      left = left.select { |definition, *| only.match?(definition) }
       loop do
-        named, methods = methods.partition { |_, _, name| text.match?(/\b#{name}\b/) }
+        names = text.scan(/\w+/)
+        named, left = left.partition { |_, _, *name| names.include?(name.compact.first) }
         return text if named.empty?
 
         text = [text, *named.map(&:first)].join("\n")
       end
+    end
+
+    def self.files_of(path, found = [])
+      return found if found.include?(path) || !File.file?(path)
+
+      found << path
+      File.binread(path).scan(/^require_relative[ (]["']([^"']+?)(?:\.rb)?["']/) do |(name)|
+        files_of(File.expand_path("#{name.force_encoding(path.encoding)}.rb", File.dirname(path)), found)
+      end
+      found
     end
 
     # Returns the values of the outer variables and constants in the text of a block. It autoloads none.
@@ -55,9 +72,10 @@ module Gstorm
       when Numeric, String, Symbol, Regexp, true, false then true
       when Range then plain?(value.begin || value.end)
       when Array, Hash then depth < 4 && value.size <= 1000 && value.all? { |item| plain?(item, depth + 1) }
-      else false
+      when Struct then plain?(value.to_a, depth + 1)
+      else Kernel.instance_method(:class).bind_call(value).name == "Date"
       end
     end
-    private_class_method :with_methods, :values_in, :constant, :plain?
+    private_class_method :with_definitions, :files_of, :values_in, :constant, :plain?
   end
 end

@@ -6,6 +6,9 @@ require "gstorm/types/stream_types"
 module Gstorm
   # Runs steps of a flow over a table as a function of SQL; see spec/flows.md.
   class StepsFunction < FunctionBolt
+    # The methods of tuples that mean nothing for the row of a table, and would hide that it has no such field.
+    NOT_OF_ROWS = %i[id task component stream].freeze
+
     class << self
       attr_accessor :flow_bolt, :plan
 
@@ -25,6 +28,7 @@ module Gstorm
     def on_init
       super
       fields, places = self.class.plan.values_at("arguments", "results")
+      Tuple.undef_method(*NOT_OF_ROWS)
       @untyped = self.class.plan["untyped"] || {}
       @steps = self.class.flow_bolt.allocate
       @steps.gstorm_compile(fields, log)
@@ -48,7 +52,11 @@ module Gstorm
 
     # Returns whether it has warned.
     def warn_of_untyped(field, value)
-      message = StreamTypes.undeclared(field, value) or return false
+      message = case value
+                when Symbol then "field #{field} is a Symbol, but later steps can get a String: return a String"
+                when Rational then "field #{field} is a Rational but has no type, so its receivers get a string. Declare it as Integer or BigDecimal"
+                else StreamTypes.undeclared(field, value) or return false
+                end
       log.warn([Position.of_method(gstorm_origin), message].compact.join(": "))
       true
     end

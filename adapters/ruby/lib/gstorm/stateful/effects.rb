@@ -1,5 +1,7 @@
 # frozen_string_literal: true
 
+require "gstorm/protocol/wire_values"
+
 module Gstorm
   # What has come of the tuples of a bolt with state and is not in a message yet. A tuple has its whole effect or none, so its emits, its
   # changes of states and its ack are in the same message.
@@ -18,6 +20,7 @@ module Gstorm
     def initialize(outbox)
       @outbox = outbox
       @outbox.effects = self
+      @plain = nil # the id of the tuple, and the first rows that its handler has emitted, while they are plain: see emit_plain
       @rows = nil # what the running handler has emitted on the default stream, anchored to its tuple
       @emits = [] # its other emits, and all that followed them
       @changes = [] # see put
@@ -29,14 +32,31 @@ module Gstorm
 
     # Forgets what the handler has emitted.
     def undo
-      @tuple = @rows = @timers = nil
+      @tuple = @plain = @rows = @timers = nil
       @emits.clear
+    end
+
+    # Emits on the default stream for the running handler of the tuple with an id. The values are encoded later, together with those of other
+    # tuples, so it takes over the Array, and replaces its Strings by copies. It returns false unless they are plain and no other emit is before.
+    def emit_plain(id, values)
+      return false if @rows || !@emits.empty?
+
+      i = values.size
+      while (i -= 1) >= 0
+        value = values[i]
+        next if Integer === value
+        next values[i] = "#{value}" if String === value && (value.ascii_only? || WireValues.plain_text?(value)) # rubocop:disable Style/RedundantInterpolation
+        return false unless WireValues.plain_other?(value)
+      end
+      @plain ? @plain << values : @plain = [id, values]
+      true
     end
 
     # See Session#emit. Other threads can emit at once, unless the tuple is anchored to the one that is being handled.
     def emit(stream, task, anchors, rows)
       tuple = @tuple
       own = tuple && anchors == tuple.gstorm_wire_id
+      encode_plain if @plain && (own || @outbox.owner?)
       if own && !stream && !task && @emits.empty?
         @rows ? @rows << "," << rows : @rows = rows
       elsif own || tuple && @outbox.owner?
@@ -59,12 +79,14 @@ module Gstorm
     def answer(id, text)
       @states.add_changes(@changes)
       add_timers if @timers
+      is_next = id == @last + 1
+      encode_plain if @plain && (text || @rows || !is_next || !@emits.empty?)
       text = take_rows(text) if @rows
-      return answer_all(id, text) unless @emits.empty? && id == @last + 1
+      return answer_all(id, text) unless is_next && @emits.empty?
 
-      @texts << text
+      @texts << (@plain || text)
       @last = id
-      @tuple = nil
+      @tuple = @plain = nil
     end
 
     # Acks the tuples of a Lanes::Call, with its emits, changes and timers. Raises a StateError, and has added nothing then.
@@ -86,11 +108,26 @@ module Gstorm
     def add_to(batch)
       count = @texts.size
       put(batch, @changes.shift(2 * count))
-      batch.answer(@taken + 1, @taken + count, @texts.shift(count).compact)
+      batch.answer(@taken + 1, @taken + count, encoded(@texts.shift(count).compact))
       @taken += count
     end
 
     private
+
+    # Returns the elements of @texts as JSON texts. Mostly one call encodes them all.
+    def encoded(texts)
+      return texts if texts.all?(String)
+      return texts.map { |text| text.is_a?(String) ? text : WireValues::PLAIN.generate(text) } unless texts.all?(Array)
+
+      [WireValues::PLAIN.generate(texts)[1...-1]]
+    end
+
+    # Moves @plain to the beginning of @rows.
+    def encode_plain
+      rows = @plain&.drop(1) or return
+      @plain = nil
+      @rows = [WireValues::PLAIN.generate(rows)[1...-1], *@rows].join(",")
+    end
 
     # Adds the last change of each value to a message, as JSON texts with a comma before each. The host applies a message as a whole, so it
     # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value: an Integer or JSON text,

@@ -72,6 +72,10 @@ module Gstorm
     # Returns a value. The block makes that of a new key. A handler can change an Array without assigning it, so its text is taken before.
     def read(number, &)
       value = @values[number]
+      if value.instance_of?(IndifferentHash) && (@used == number || @used.nil? && @texts[number]) # as below, but faster
+        @used = number
+        return value
+      end
       value = @values[number] = @states[number].load(value.data, key, defaults(number, &)) if value.is_a?(Unconverted)
       if value.nil?
         value = initial(number, yield)
@@ -108,6 +112,8 @@ module Gstorm
       value = @values[number]
       if value.is_a?(Integer) && @states[number].bare
         list.push(@heads[number] || head(number), value)
+      elsif (text = @states[number].flat_text(value, @defaults&.[](number)))
+        text == @texts[number] ? list.push(nil, nil) : list.push(@heads[number] || head(number), @texts[number] = text)
       else
         list.push(*change(number) || [nil, nil])
       end

@@ -67,6 +67,31 @@ module Gstorm
       @json.generate(@has_tags ? Tags.write(data) : data)
     end
 
+    # Returns the JSON text of a Hash or Array of plain values that restorable would return as it is. Otherwise it returns nil, and the caller has
+    # to use that and checked_text.
+    def flat_text(value, defaults)
+      return unless @bare && !@kind && !@has_tags
+
+      if value.instance_of?(IndifferentHash)
+        has_its_default = defaults ? defaults.in?(value) : value.default.nil? && value.default_proc.nil?
+        return unless has_its_default && !value.compare_by_identity? && value.keys.all?(String)
+
+        items = value.values
+        value = Hash[value] # rubocop:disable Style/HashConversion -- JSON is faster for a Hash of no subclass
+      else
+        return unless value.instance_of?(Array)
+
+        items = value
+      end
+      return unless items.all?(Integer) || items.all? { |item| WireValues.plain?(item) }
+
+      text = @json.generate(value)
+      text if text.ascii_only?
+    rescue JSON::JSONError, EncodingError
+      @json = JSON::State.new(max_nesting: MAX_DEPTH)
+      nil
+    end
+
     # Must be called before load gets data with Tags from the host.
     def expect_tags = @has_tags = true
 

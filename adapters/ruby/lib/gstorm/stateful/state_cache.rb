@@ -73,7 +73,7 @@ module Gstorm
         found = find(ids)
       end
       unless found&.all?
-        ids = rows.map { |row| id(row, fields) }
+        ids = rows.map { |row| id(row, fields) } unless ids&.all?(String)
         promote(ids) unless @older.empty?
         found = find(ids)
         unless found.all?
@@ -109,14 +109,16 @@ module Gstorm
 
     # Asks the host for the states of keys.
     def ask(ids)
-      keys = ids.map { |id| JSON.generate(id.is_a?(Several) ? id.key : [id]) }
+      keys = ids.map { |id| key_text(id) }
       ids.zip(keys, @session.states(keys) { @states.each(&:expect_tags) }).map do |id, key, values|
         id = id.dup.freeze if id.is_a?(String) # the tuple has the same object
         states = KeyStates.new(@states, id, id.is_a?(Several) ? id.key : id, key, [])
-        states.load(values, FRESH)
+        states.load(values, FRESH) unless values.empty?
         @keys[id] = states
       end
     end
+
+    def key_text(id) = WireValues.bare_text?(id) ? "[\"#{id}\"]" : JSON.generate(id.is_a?(Several) ? id.key : [id])
 
     # The positions of the fields by which the bolt is subscribed to the stream of the tuples.
     def key_fields(tuples)

@@ -21,6 +21,17 @@ module Gstorm
     # Whether the host wants the tuples back that follow a failed one of their key.
     def ordered? = @session.feature?("order")
 
+    # The number of fields of the default stream, or nil if plain values need a conversion.
+    def plain_arity = @arity
+
+    # Emits what a handler has returned if that is one tuple of several plain values, and returns whether it has. See BoltCollector#answer.
+    def emit_plain_output(id, output, each)
+      return false if each || !output.is_a?(Array)
+
+      row = output.size == 1 ? output[0] : output
+      row.is_a?(Array) && row.size == @result_arity && row.size > 1 && @effects.emit_plain(id, row.dup)
+    end
+
     # A tuple is acked when its handler returns.
     def ack(tuple)
       super unless tuple.equal?(@effects.tuple)

@@ -15,6 +15,11 @@ module Gstorm
 
     NAME = /\A[[:alpha:]_][[:alnum:]_]*\z/
 
+    # Whether no class or module between this one and Bolt has a method emit of its own.
+    def self.before_bolt_emit?(bolt)
+      bolt.ancestors.drop_while { |owner| owner != Stateful }.drop(1).find { |owner| owner.method_defined?(:emit, false) } == Bolt
+    end
+
     # The class methods of such bolts.
     module Declarations
       # The states of the class. The number of a state, by which its methods find the values, is its place here.
@@ -80,7 +85,17 @@ module Gstorm
     # are several or none.
     def key = gstorm_states.key
 
+    # See Bolt#emit. Most emits have plain values and no options.
+    ruby2_keywords def emit(*values)
+      return super unless @gstorm_plain_id && values.size == @gstorm_arity && Thread.current == @gstorm_thread
+      return super unless @gstorm_effects.emit_plain(@gstorm_plain_id, values)
+
+      @gstorm_emitted = true
+      nil
+    end
+
     def gstorm_open(config, context, collector)
+      @gstorm_arity = (collector.plain_arity if self.class.receive_options[:anchor] && Stateful.before_bolt_emit?(self.class))
       @gstorm_cache = collector.cache
       @gstorm_effects = collector.effects
       @gstorm_blocked = collector.ordered? ? {} : nil # keys whose tuples go back unhandled, each with the tuple that has failed
@@ -110,7 +125,7 @@ module Gstorm
       begin
         while i < count
           look += @gstorm_collector.pace if i == look
-          id = first + i
+          @gstorm_plain_id = id = first + i
           @gstorm_tuple = tuple = tuples.make(id, rows[i])
           states = keys[i]
           i += 1
@@ -123,7 +138,12 @@ module Gstorm
           effects.tuple = tuple
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
-          gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
+          if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
+            effects.answer(id, nil)
+            tuple.gstorm_settled = true
+          else
+            gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
+          end
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
         gstorm_undo(tuple) if @gstorm_effects.tuple
@@ -131,7 +151,7 @@ module Gstorm
         yield e, tuple
         retry
       ensure
-        @gstorm_tuple = @gstorm_states = nil
+        @gstorm_tuple = @gstorm_states = @gstorm_plain_id = nil
       end
     end
 
