@@ -216,6 +216,9 @@ func classify(err error, changes []*sinkcore.Change, deferred bool) error {
 		refusal.Cause = sinkcore.Deferred
 	case slices.Contains([]string{restrictViolation, foreignKeyViolation, uniqueViolation, exclusionViolation}, answer.Code):
 		refusal.Cause = sinkcore.Conflict
+		if answer.Code == uniqueViolation && len(changes) == 1 && changes[0].Operation == broker.Update {
+			refusal.Err = fmt.Errorf("%w; if rows swap these values, declare the constraint DEFERRABLE INITIALLY DEFERRED", refusal.Err)
+		}
 	case answer.Code == notNullViolation && len(changes) == 1 && changes[0].Operation == broker.Insert:
 		c := changes[0]
 		if c.Table.Details.(*sinkTable).columns[answer.ColumnName].required && !slices.Contains(c.Columns, answer.ColumnName) {

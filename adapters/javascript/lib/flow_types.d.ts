@@ -54,7 +54,7 @@ type Aggregated<R, C extends Carried, More> = Flow<
   { key: never; window: {}; late: R & {} }
 >;
 /** The flow of a top: a list for each window, or else a table. */
-type Top<R, C extends Carried> = 'window_start' extends keyof R | keyof C['window']
+type Top<R, C extends Carried> = 'window_start' extends (IsUntyped<R> extends true ? never : keyof R) | keyof C['window']
   ? Aggregated<R, C, WindowFields<R, {}> & { top: any[][] }>
   : Flow<With<R, { rank: number }>, Plain>;
 /** That of a flow whose late tuples come from one of several inputs. */

@@ -122,8 +122,12 @@ func (d *deciding) warnOfEditedCode(o *part) {
 		return
 	}
 	query := n.ID[:strings.LastIndex(n.ID, ".call")]
+	which := "the function"
+	if len(n.Code) > 1 {
+		which = "a function of the steps that begin"
+	}
 	if !slices.ContainsFunc(d.edits, func(e edit) bool { return e.verb == Rebuild }) {
-		d.Warnings = append(d.Warnings, fmt.Sprintf("the function at %s was edited, and the rows that %s has stored keep their former results until they change: "+
-			"%s computes all of them again", n.of.At, query, flag(Rebuild, query)))
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%s at %s was edited, and the rows that %s has stored keep their former results until they change: "+
+			"%s computes all of them again", which, n.of.At, query, flag(Rebuild, query)))
 	}
 }

@@ -21,12 +21,14 @@ import (
 type keeper struct {
 	*query
 	sharing
-	log    *slog.Logger
-	late   late.Tuples
-	policy *late.Policy // nil: the host has none
-	tables lookupTables
-	latest time.Time // the highest event time so far
-	writer operator.ViewWriter
+	log *slog.Logger
+
+	leftOut bool // the log says that the changes of a snapshot are left out
+	late    late.Tuples
+	policy  *late.Policy // nil: the host has none
+	tables  lookupTables
+	latest  time.Time // the highest event time so far
+	writer  operator.ViewWriter
 
 	former       []string // the statements for state of firstFormat; nil: the plan is theirs
 	atArrival    []string // the statements for state whose conditions do not follow the clock; nil: the plan is theirs, or can't be replaced
@@ -230,6 +232,10 @@ func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64,
 		return
 	}
 	if k.stage.Call == nil && k.form != "" {
+		if k.fromSnapshot && k.form == changeform.Changes && !k.leftOut && k.log != nil {
+			k.leftOut = true
+			k.log.Info("changes leaves out the rows of the snapshot. If this state replaces a lost one, it emits nothing for what has changed in between")
+		}
 		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot}
 		writer.Write(changes, func(values []any, deletes bool) { emit(at, values, deletes) })
 		return

@@ -11,6 +11,12 @@ const LITERAL = /^[ \t]*(?:export )?(?:const|let) (?<name>\w+)(?::[^=\n]+)? = (?
 /** Matches a function, class or variable at the top level, with its further lines. */
 const DECLARATION = /^(?:export )?(?:(?:async )?function|class|const|let) (?<name>\w+)(?<text>.*(?:\r?\n[ \t)\]}].*|\r?\n(?=\r?\n))*)/gm;
 
+/** Matches the head of a loop, whose variables a function may capture. */
+const LOOP = /\bfor \((?:const|let) (.+?) of (.+)/g;
+
+/** Matches a last argument that is a name or a call, such as a factory of functions. */
+const LAST_ARGUMENT = /[(,]\s*(\w+(?:\([^()]*\))?)\s*\)/g;
+
 const JSON_IMPORT = /^import (\w+) from ['"](\.[^'"]+\.json)['"]/gm;
 const READ_FILE = /\b(?:readFileSync|require)\((?:new URL\()?['"]([^'"]+\.(?:json|ya?ml|csv))['"]/g;
 const VARIABLE = /\bprocess\.env(?:\.|\[['"])(\w+)/g;
@@ -45,7 +51,8 @@ function declarationsFor(file) {
     const texts = [own, ...imported.map((name) => read(name) || read(name.replace(/(\.js)?$/, '.ts')) || read(`${name}.js`))];
     const written = texts.flatMap((text) => [...text.matchAll(LITERAL), ...text.matchAll(DECLARATION)].map((match) => match.groups ?? {}));
     const data = [...own.matchAll(JSON_IMPORT)].map(([, name, from]) => ({ name, text: read(path.resolve(path.dirname(file), from)) }));
-    declarations.set(file, [...written, ...data]);
+    const looped = [...own.matchAll(LOOP)].flatMap(([, names, text]) => (names.match(/\w+/g) ?? []).map((name) => ({ name, text })));
+    declarations.set(file, [...written, ...data, ...looped]);
   }
   return declarations.get(file) ?? [];
 }
@@ -54,10 +61,12 @@ function declarationsFor(file) {
  * Returns the keys code and reads_clock of a step. The digest is of a function's source text without whitespace and lines of comments, and of the
  * declarations, data files and environment variables that it names.
  * @param {Function} call
- * @param {string} [file] that of its step
+ * @param {{ file?: string, line?: number }} [at] the position of its step
  */
-function describeCode(call, file) {
-  const texts = new Set([String(call)]);
+function describeCode(call, { file, line = 1 } = {}) {
+  const written = (file && read(file).split('\n')[line - 1]) || '';
+  const factories = written.includes('=>') ? [] : [...written.matchAll(LAST_ARGUMENT)].map(([, text]) => text);
+  const texts = new Set([String(call), ...factories]);
   for (const text of texts) {
     const names = new Set(text.match(/(?<![.\w])\w+/g));
     for (const declared of file ? declarationsFor(file) : []) if (names.has(declared.name)) texts.add(declared.text);
@@ -65,6 +74,7 @@ function describeCode(call, file) {
   const code = [...texts].join('\n').replace(/^\s*\/\/.*/gm, '');
   const files = [...code.matchAll(READ_FILE)].map(([, name]) => read(name) || read(path.resolve(path.dirname(file ?? ''), name)));
   const variables = [...code.matchAll(VARIABLE)].map(([, name]) => process.env[name]);
+  if (code.includes('process.argv')) variables.push(...process.argv.slice(2));
   let hash = 0;
   for (const character of [code, ...files, ...variables].join().replace(/\s/g, '')) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;
   const functions = [...texts].filter((text) => /=>|\breturn\b/.test(text)); // a constant reads the clock only once

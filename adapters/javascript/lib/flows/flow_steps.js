@@ -67,7 +67,7 @@ class Steps {
       options: definition?.tasks === undefined ? JSON.parse(wire.dumpOne(options, `the options of ${op}`)) : { fixed_tasks: true },
       component: definition?.id,
       key,
-      ...(call && describeCode(call, at?.file)),
+      ...(call && describeCode(call, at)),
       at,
     }));
   }

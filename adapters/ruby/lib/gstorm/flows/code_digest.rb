@@ -11,20 +11,29 @@ module Gstorm
     # Returns the keys code and reads_clock of a step; none if the text is not known. Whitespace and lines with only a comment do not count.
     def self.of(block, negated)
       path, = block&.source_location
-      code = path && File.file?(path) && defined?(RubyVM::InstructionSequence) && RubyVM::InstructionSequence.of(block) or return {}
-      first, from, last, to = code.to_a[4][:code_location]
-      lines = File.binread(path).lines[(first - 1)..(last - 1)]
-      return {} if lines.nil? || lines.empty?
-
-      lines[-1] = lines[-1][0, to]
-      lines[0] = lines[0][from..].to_s
+      own = own_text(block) or return {}
       require "zlib"
-      own = lines.grep_v(/\A\s*#/).join
       text = with_definitions(own, path).lines.grep_v(/\A\s*#/).join
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values_in(text, block).select { |value| plain?(value) }.map(&:inspect)]
       parts += text.scan(/\bENV(?:\[|\.fetch\()["'](\w+)/).map { |(name)| ENV.fetch(name, "") }
       reads_clock = CLOCK.match?(with_definitions(own, path, only: /\A\s*def /))
       { "code" => parts.reduce(0) { |crc, part| Zlib.crc32(part, crc) }.to_s(16), "reads_clock" => reads_clock || nil }
+    end
+
+    # Returns the text of a block, the first line of a method that is passed as one, or the name of a Symbol. nil: it is not known.
+    def self.own_text(block)
+      path, line = block&.source_location
+      return block&.inspect&.[](/\(&(:.*)\) /, 1) unless path && File.file?(path)
+
+      lines = File.binread(path).lines
+      code = (RubyVM::InstructionSequence.of(block) if defined?(RubyVM::InstructionSequence)) or return lines[line - 1]
+      first, from, last, to = code.to_a[4][:code_location]
+      lines = lines[(first - 1)..(last - 1)]
+      return if lines.nil? || lines.empty?
+
+      lines[-1] = lines[-1][0, to]
+      lines[0] = lines[0][from..].to_s
+      lines.grep_v(/\A\s*#/).join
     end
 
     # Returns a text with the definitions that it names, from a file and those that the file loads by require_relative. only: matches their texts.
@@ -41,7 +50,7 @@ module Gstorm
     end
 
     def self.files_of(path, found = [])
-      return found if found.include?(path) || !File.file?(path)
+      return found if path.nil? || found.include?(path) || !File.file?(path)
 
       found << path
       File.binread(path).scan(/^require_relative[ (]["']([^"']+?)(?:\.rb)?["']/) do |(name)|
@@ -76,6 +85,6 @@ module Gstorm
       else Kernel.instance_method(:class).bind_call(value).name == "Date"
       end
     end
-    private_class_method :with_definitions, :files_of, :values_in, :constant, :plain?
+    private_class_method :own_text, :with_definitions, :files_of, :values_in, :constant, :plain?
   end
 end
