@@ -101,8 +101,12 @@ func (r *Row) readChange(key []string, t *gstorm.Tuple) error {
 		if before == nil {
 			before = row[name]
 		}
-		if _, isNull := row[name]; before == nil && isNull && r.Operation == Insert {
+		if _, isNull := row[name]; before == nil && isNull && r.Operation != Delete {
 			return fmt.Errorf("the key column %q is null, which a primary key can't be: give it a default first, with COALESCE or map, or filter such rows out", name)
+		}
+		if _, isNull := row[name]; before == nil && isNull && old == nil {
+			return fmt.Errorf("the delete has null in the key column %q. If that is its key, it has no row to delete, and can be dropped; "+
+				"if it is captured, use the primary key of the source table, or give that table REPLICA IDENTITY FULL", name)
 		}
 		if before == nil {
 			return fmt.Errorf("the %s has no value for the key column %q: use the primary key of the source table, or give that table REPLICA IDENTITY FULL", r.Operation, name)

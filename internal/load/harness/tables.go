@@ -19,6 +19,9 @@ func (h *Harness) Table(component string) ([]gstorm.Tuple, error) {
 	for len(c.Inputs) == 1 && (h.topology.captured[c.ID] || builtinName(c) == "materialize" || c.Emits(rowkind.MessageKey)) {
 		c = h.topology.Component(c.Inputs[0].From)
 	}
+	if c.Kind == gstorm.SpoutKind && c.Config[gstorm.StreamKind] == nil {
+		return nil, usagef("%q is a spout, whose rows the test has sent: ask for the table of a sink or of a named step", component)
+	}
 	if c.Config[gstorm.StreamKind] == nil {
 		return nil, usagef("%q has events, and no table: ask what it has emitted or received", component)
 	}

@@ -11,15 +11,16 @@ const LITERAL = /^[ \t]*(?:export )?(?:const|let) (?<name>\w+)(?::[^=\n]+)? = (?
 /** Matches a function, class or variable at the top level, with its further lines. */
 const DECLARATION = /^(?:export )?(?:(?:async )?function|class|const|let) (?<name>\w+)(?<text>.*(?:\r?\n[ \t)\]}].*|\r?\n(?=\r?\n))*)/gm;
 
-/** Matches the head of a loop, whose variables a function may capture. */
-const LOOP = /\bfor \((?:const|let) (.+?) of (.+)/g;
+/** Matches the head of a loop or a destructuring, whose variables a function may capture. */
+const BINDING = /\bfor \((?:const|let) (.+?) of .+|^(?:export )?const \{([^}]+)\} = .+/gm;
 
 /** Matches a last argument that is a name or a call, such as a factory of functions. */
 const LAST_ARGUMENT = /[(,]\s*(\w+(?:\([^()]*\))?)\s*\)/g;
 
 const JSON_IMPORT = /^import (\w+) from ['"](\.[^'"]+\.json)['"]/gm;
 const READ_FILE = /\b(?:readFileSync|require)\((?:new URL\()?['"]([^'"]+\.(?:json|ya?ml|csv))['"]/g;
-const VARIABLE = /\bprocess\.env(?:\.|\[['"])(\w+)/g;
+const VARIABLE = /\b[A-Z][A-Z\d_]+\b/g;
+const LOCAL_TIME = /\.(?:toLocale\w*|toDateString|getFullYear|getMonth|getDate|getDay|getHours)\(/;
 const RELATIVE_IMPORT = /(?:from |require\()['"](\.\.?\/[^'"]+)/g;
 const CLOCK = /\bDate\.now\(|\bnew Date\(\)/;
 
@@ -51,8 +52,9 @@ function declarationsFor(file) {
     const texts = [own, ...imported.map((name) => read(name) || read(name.replace(/(\.js)?$/, '.ts')) || read(`${name}.js`))];
     const written = texts.flatMap((text) => [...text.matchAll(LITERAL), ...text.matchAll(DECLARATION)].map((match) => match.groups ?? {}));
     const data = [...own.matchAll(JSON_IMPORT)].map(([, name, from]) => ({ name, text: read(path.resolve(path.dirname(file), from)) }));
-    const looped = [...own.matchAll(LOOP)].flatMap(([, names, text]) => (names.match(/\w+/g) ?? []).map((name) => ({ name, text })));
-    declarations.set(file, [...written, ...data, ...looped]);
+    const bindings = texts.flatMap((text) => [...text.matchAll(BINDING)]);
+    const bound = bindings.flatMap(([text, looped, named]) => ((looped ?? named).match(/\w+/g) ?? []).map((name) => ({ name, text })));
+    declarations.set(file, [...written, ...data, ...bound]);
   }
   return declarations.get(file) ?? [];
 }
@@ -73,7 +75,8 @@ function describeCode(call, { file, line = 1 } = {}) {
   }
   const code = [...texts].join('\n').replace(/^\s*\/\/.*/gm, '');
   const files = [...code.matchAll(READ_FILE)].map(([, name]) => read(name) || read(path.resolve(path.dirname(file ?? ''), name)));
-  const variables = [...code.matchAll(VARIABLE)].map(([, name]) => process.env[name]);
+  const variables = code.includes('process.env') ? [...code.matchAll(VARIABLE)].map(([name]) => process.env[name]) : [];
+  if (LOCAL_TIME.test(code)) variables.push(String([0, 6].map((month) => new Date(2020, month).getTimezoneOffset())));
   if (code.includes('process.argv')) variables.push(...process.argv.slice(2));
   let hash = 0;
   for (const character of [code, ...files, ...variables].join().replace(/\s/g, '')) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;

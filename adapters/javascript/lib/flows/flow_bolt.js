@@ -44,7 +44,17 @@ const NO_POINTS = [];
 function stepsOf(last, planned) {
   const recorded = [last];
   while (recorded.length < planned.length) recorded.unshift(recorded[0].from[0]);
-  return recorded.map((step, at) => ({ ...step, types: undefined, ...planned[at] }));
+  const overTable = followsChanges(last);
+  return recorded.map((step, at) => ({ ...step, types: undefined, overTable, ...planned[at] }));
+}
+
+/**
+ * Reports whether the tuples of a step come from the changes of a table.
+ * @param {Step} step
+ * @returns {boolean}
+ */
+function followsChanges(step) {
+  return step.op === 'changes' || (step.from.length === 1 && followsChanges(step.from[0]));
 }
 
 /**
@@ -225,13 +235,14 @@ function values(step) {
  * @param {PlannedStep} step
  * @returns {((row: Row) => Row) | undefined}
  */
-function conversion({ names, types, call }) {
+function conversion({ names, types, call, overTable }) {
   if (types === undefined) return undefined;
   const { coercion } = require('../types/coercion');
   const converts = names.map((name) => (Object.hasOwn(types, name) ? coercion(name, types[name]) : undefined));
   return (row) => {
     try {
-      return converts.map((convert, at) => (convert === undefined ? row[at] : convert(row[at])));
+      const given = overTable ? row.map((value) => value ?? null) : row; // as of amount?.times(2)
+      return converts.map((convert, at) => (convert === undefined ? given[at] : convert(given[at])));
     } catch (error) {
       throw located(error, call);
     }

@@ -15,7 +15,8 @@ module Gstorm
       require "zlib"
       text = with_definitions(own, path).lines.grep_v(/\A\s*#/).join
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values_in(text, block).select { |value| plain?(value) }.map(&:inspect)]
-      parts += text.scan(/\bENV(?:\[|\.fetch\()["'](\w+)/).map { |(name)| ENV.fetch(name, "") }
+      parts += text.scan(/\b[A-Z][A-Z\d_]+\b/).map { |name| ENV.fetch(name, "") } if text.match?(/\bENV\b/)
+      parts += [1, 7].map { |month| Time.local(2020, month).utc_offset.to_s } if text.match?(/\.(getlocal|localtime)\b/)
       reads_clock = CLOCK.match?(with_definitions(own, path, only: /\A\s*def /))
       { "code" => parts.reduce(0) { |crc, part| Zlib.crc32(part, crc) }.to_s(16), "reads_clock" => reads_clock || nil }
     end

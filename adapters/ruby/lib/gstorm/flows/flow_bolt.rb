@@ -15,8 +15,14 @@ module Gstorm
     # Held while on_receive is replaced, because several threads may call it first.
     REPLACING = Mutex.new
 
+    # The methods of tuples that mean nothing for the row or change of a table, and would hide that it has no such field.
+    NOT_OF_ROWS = %i[id task component stream].freeze
+
     class << self
       attr_reader :steps, :name
+
+      # Whether the tuples come from the changes of a table.
+      attr_accessor :gets_changes
 
       # Returns the class of the bolt that ends with a recorded step. planned: what gstorm says about each of its steps.
       def of(last, planned)
@@ -26,8 +32,13 @@ module Gstorm
           Step.new(step.op, step.names, step.block, plan["emits"], plan["source"], plan["types"] || {}, plan["tags"], plan["tagged"], step.negated,
                    step.versions&.fetch(:of))
         end
-        Class.new(self).tap { |made| made.take(steps, recorded[0].versions) }
+        Class.new(self).tap do |made|
+          made.take(steps, recorded[0].versions)
+          made.gets_changes = follows_changes?(last)
+        end
       end
+
+      def follows_changes?(step) = step.op == :changes || step.from.one? && follows_changes?(step.from[0])
 
       def features = ["block"]
 
@@ -80,6 +91,7 @@ module Gstorm
     end
 
     def on_init
+      Tuple.undef_method(*NOT_OF_ROWS) if self.class.gets_changes
       @gstorm_collector.tag_decimals if self.class.steps.last.tags
       session = @gstorm_collector.gstorm_session
       @gstorm_points = []

@@ -6,9 +6,6 @@ require "gstorm/types/stream_types"
 module Gstorm
   # Runs steps of a flow over a table as a function of SQL; see spec/flows.md.
   class StepsFunction < FunctionBolt
-    # The methods of tuples that mean nothing for the row of a table, and would hide that it has no such field.
-    NOT_OF_ROWS = %i[id task component stream].freeze
-
     class << self
       attr_accessor :flow_bolt, :plan
 
@@ -28,7 +25,7 @@ module Gstorm
     def on_init
       super
       fields, places = self.class.plan.values_at("arguments", "results")
-      Tuple.undef_method(*NOT_OF_ROWS)
+      Tuple.undef_method(*FlowBolt::NOT_OF_ROWS)
       @untyped = self.class.plan["untyped"] || {}
       @steps = self.class.flow_bolt.allocate
       @steps.gstorm_compile(fields, log)
