@@ -115,6 +115,19 @@ func (r *rebuilding) recounting(id string, seen map[string]bool) (ids []string) 
 	return ids
 }
 
+// warnOfEarlierChanges names the new queries before changes that read their sources again. Only a snapshot tells them which rows are old.
+func (r *rebuilding) warnOfEarlierChanges() {
+	for _, row := range r.Rows {
+		n := find(r.parts, row.State)
+		if n == nil || n.of == nil || row.Plan != IsNew || !emitsChanges(n) || len(r.inv.storedParts(r.parts)) == 0 {
+			continue
+		}
+		if !slices.ContainsFunc(sourcesOf(r.version, n.ID), func(spout string) bool { return r.part(spout).of.CapturedTables() != nil }) {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s is new, and can emit the changes of earlier runs too: filter them by a time in the row", n.ID))
+		}
+	}
+}
+
 // warnOfEditedCode names a function over a table whose source text has changed, because its query keeps the results of the former one.
 func (d *deciding) warnOfEditedCode(o *part) {
 	n := d.next[o]

@@ -57,6 +57,7 @@ func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*
 		r.askConsent()
 	}
 	r.warnOfPartialInput(others)
+	r.warnOfEarlierChanges()
 	r.warnOfFlushedWindows()
 	r.noteOffers()
 	slices.SortStableFunc(r.Rows, func(a, b Row) int { return strings.Compare(a.State, b.State) })

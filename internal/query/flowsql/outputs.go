@@ -54,6 +54,9 @@ func (c *script) output(s *gstorm.TableStep) *job.Job {
 		if !in.updating {
 			fail(s, "changes needs a table, and this flow has events: leave the step out, or begin with table")
 		}
+		if in.key == nil {
+			c.warn(s, "this table has no known key, so changes has a delete and an insert for each update: group by the fields that identify a row first")
+		}
 		if s.Options["initial"] == true {
 			return inForm(c.emit(s, s.ID, in), changeform.AllChanges)
 		}

@@ -255,5 +255,34 @@ func (c *script) selection(s *gstorm.TableStep) *relation {
 	c.add(job.Origin{At: s.At, Step: s.Op}, "CREATE VIEW "+syntax.Quote(s.ID)+" AS")
 	c.text = strings.TrimSuffix(c.text, ";\n") // the user's query is the rest of that statement
 	c.add(job.Origin{At: line}, text[last.At:last.End])
-	return c.describe(s, s.ID)
+	r := c.describe(s, s.ID)
+	for i, name := range plan.Names(s.Options["names"]) {
+		if in := c.relation(s.From[i]); r.key == nil && in.key != nil && r.hasAll(in.key) && keepsRows(last.Query, name, in.key) {
+			r.key, r.trustsKey = in.key, in.trustsKey
+		}
+	}
+	return r
+}
+
+// keepsRows reports whether a query makes at most one row of each row of a table, and selects the columns of its key as they are.
+func keepsRows(q *syntax.Query, table string, key []string) bool {
+	s := q.Select
+	if s == nil || q.With != nil || s.From == nil || s.From.Columns != nil || s.Group != nil || s.Sets != nil {
+		return false
+	}
+	if len(s.From.Table) != 1 || s.From.Table[0].Text != table {
+		return false
+	}
+	var selected []string
+	for _, item := range s.Items {
+		switch e := item.Expr; {
+		case e.Op == "UNNEST" || syntax.ReturnsSet(e.Op):
+			return false
+		case e.Kind == syntax.Star && e.Args == nil:
+			selected = append(selected, key...)
+		case e.Kind == syntax.Path && item.Name == "":
+			selected = append(selected, e.Names[len(e.Names)-1].Text)
+		}
+	}
+	return containsAll(selected, key)
 }

@@ -12,7 +12,7 @@ const LITERAL = /^[ \t]*(?:export )?(?:const|let) (?<name>\w+)(?::[^=\n]+)? = (?
 const DECLARATION = /^(?:export )?(?:(?:async )?function|class|const|let) (?<name>\w+)(?<text>.*(?:\r?\n[ \t)\]}].*|\r?\n(?=\r?\n))*)/gm;
 
 /** Matches the head of a loop or a destructuring, whose variables a function may capture. */
-const BINDING = /\bfor \((?:const|let) (.+?) of .+|^(?:export )?const \{([^}]+)\} = .+/gm;
+const BINDING = /\bfor \((?:const|let) (.+?) of .+|^(?:export )?const \{([^}]+)\}(?::.+)? = .+/gm;
 
 /** Matches a last argument that is a name or a call, such as a factory of functions. */
 const LAST_ARGUMENT = /[(,]\s*(\w+(?:\([^()]*\))?)\s*\)/g;

@@ -9,6 +9,8 @@ const outputs = require('../describe/outputs');
 const { located } = require('../runtime/results');
 const { RowTypos } = require('../diagnostics/row_typos');
 const { StepMeter } = require('./step_meter');
+const { Decimal } = require('../types/decimal');
+const { decimals } = require('../types/schema');
 const { isThenable } = require('../runtime/thenable');
 const { classOf, currentValues, fieldsOf, rowClassOf, valuesOf } = require('../tuple');
 const { warnOnce } = require('../diagnostics/warn_once');
@@ -40,11 +42,13 @@ const NO_POINTS = [];
  * Returns the steps of the bolt that ends with one.
  * @param {Step} last
  * @param {Plan[]} planned
+ * @param {boolean} [overTable] the steps get the rows of a table
  */
-function stepsOf(last, planned) {
+function stepsOf(last, planned, overTable = false) {
   const recorded = [last];
   while (recorded.length < planned.length) recorded.unshift(recorded[0].from[0]);
-  const overTable = followsChanges(last);
+  overTable ||= followsChanges(last);
+  decimals.usesClass ||= overTable; // no release has these steps, so computed decimals need not be strings
   return recorded.map((step, at) => ({ ...step, types: undefined, overTable, ...planned[at] }));
 }
 
@@ -181,11 +185,30 @@ function results(rows, call, next) {
  * @param {string[]} fields those of the tuples that come
  */
 function stagesOf(steps, fields) {
-  return steps.map((step) => {
+  return steps.map((step, at) => {
     const stage = STAGES[step.op](step, fields);
+    const [old, next] = [fields.indexOf('old'), fields.indexOf('new')];
     fields = step.emits;
-    return stage;
+    if (at > 0 || !step.overTable || old < 0 || next < 0) return stage;
+    return (/** @type {Row[]} */ rows, /** @type {BoltContext} */ ctx) => {
+      for (const row of rows) shareUnchanged(row[old], row[next]);
+      return stage(rows, ctx);
+    };
   });
+}
+
+/**
+ * Gives the rows of a change the same object for a decimal or time that has not changed, so that !== finds the changed ones.
+ * @param {any} old
+ * @param {any} next
+ */
+function shareUnchanged(old, next) {
+  if (!isRecord(old) || !isRecord(next)) return;
+  for (const [field, value] of Object.entries(old)) {
+    const other = next[field];
+    const isSameTime = value instanceof Date && other instanceof Date && value.getTime() === other.getTime();
+    if (isSameTime || (value instanceof Decimal && other instanceof Decimal && value.eq(other))) old[field] = other;
+  }
 }
 
 /**

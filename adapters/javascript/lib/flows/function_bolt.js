@@ -51,7 +51,7 @@ function functionBolt(called, prepared) {
  * @param {Record<string, number>} untyped the places in a result of the fields without a type
  */
 function stepsFunction(last, planned, fields, places, untyped) {
-  const steps = stepsOf(last, planned).map((step) => ({ ...step, overTable: true }));
+  const steps = stepsOf(last, planned, true);
   const stages = stagesOf(steps, fields);
   const untypedPlaces = Object.values(untyped);
   /** @type {StreamTypes | undefined} */
