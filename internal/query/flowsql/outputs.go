@@ -145,7 +145,7 @@ func (c *script) toSink(s *gstorm.TableStep, in *relation) *job.Job {
 		need(s, in, own...)
 		key = own
 	}
-	checkKey(s, sink, key, options)
+	checkKey(s, sink, key, in.lostKey, options)
 	checkDecimals(s, in, options)
 	compiled := c.insert(s, s.ID, in, key, options)
 	input := inOrder(s.ID, key)
@@ -224,7 +224,7 @@ func checkDecimals(s *gstorm.TableStep, in *relation, options map[string]any) {
 }
 
 // checkKey fails if a sink replaces rows, and the table has no fields that identify them.
-func checkKey(s *gstorm.TableStep, sink *gstorm.Component, key []string, options map[string]any) {
+func checkKey(s *gstorm.TableStep, sink *gstorm.Component, key, lostKey []string, options map[string]any) {
 	isView := sink.Implementation.Name == viewBuiltin
 	appends := options["connector"] == "blackhole" && !isView || options["replace"] == false
 	if len(key) > 0 || appends || key != nil && (isView || isFile(options) || options["connector"] == "redis") {
@@ -235,6 +235,9 @@ func checkKey(s *gstorm.TableStep, sink *gstorm.Component, key []string, options
 		advice = "it has one row, so add a constant field with each before the aggregate, and group by that"
 	} else if trait.OfBolt(sink.Implementation.Name).Has(trait.Upserts) {
 		advice = "keep the fields of the key in all steps, or name the fields that identify a row in the sink's option upsert"
+	}
+	if key == nil && lostKey != nil {
+		advice += fmt.Sprintf(". Its key was %s before a step left some of that out", strings.Join(lostKey, ", "))
 	}
 	fail(s, "%q replaces and deletes rows by a key, and this table has none: %s", sink.ID, advice)
 }

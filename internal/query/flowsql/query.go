@@ -25,6 +25,7 @@ type relation struct {
 	order    string // the clause by which an output sorts it
 
 	trustsKey bool              // a function has made a field of the key, so only its name says that it is unique
+	lostKey   []string          // that of an earlier step, if this one has no key because it lacks a field of it
 	origins   map[string]origin // of the fields that have come through a join
 }
 

@@ -66,7 +66,9 @@ func withKeyOf(in, result *relation) *relation {
 	if result.key == nil && in.key != nil && result.hasAll(in.key) {
 		result.key, result.trustsKey = in.key, in.trustsKey
 	}
-	result.origins = in.origins
+	if result.origins, result.lostKey = in.origins, in.lostKey; result.key == nil && in.key != nil {
+		result.lostKey = in.key
+	}
 	return result
 }
 
@@ -97,7 +99,7 @@ func (c *script) table(s *gstorm.TableStep) *relation {
 	in := c.relation(s.From[0])
 	need(s, in, s.Fields...)
 	if in.updating && (in.key == nil || !containsAll(s.Fields, in.key)) {
-		fail(s, "this flow is a table already, and its rows are not known to differ in %s: leave the step out, or use top to keep one row of each key", s.Fields)
+		fail(s, "this flow is a table already, and its rows are not known to differ in %s: group by these fields instead, or use top to keep one row of each key", s.Fields)
 	}
 	if in.updating {
 		return in

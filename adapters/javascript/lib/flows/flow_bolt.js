@@ -198,17 +198,28 @@ function stagesOf(steps, fields) {
 }
 
 /**
- * Gives the rows of a change the same object for a decimal or time that has not changed, so that !== finds the changed ones.
+ * Gives the rows of a change the same object for a field that has not changed, so that !== finds the changed ones.
  * @param {any} old
  * @param {any} next
  */
 function shareUnchanged(old, next) {
   if (!isRecord(old) || !isRecord(next)) return;
-  for (const [field, value] of Object.entries(old)) {
-    const other = next[field];
-    const isSameTime = value instanceof Date && other instanceof Date && value.getTime() === other.getTime();
-    if (isSameTime || (value instanceof Decimal && other instanceof Decimal && value.eq(other))) old[field] = other;
-  }
+  for (const [field, value] of Object.entries(old)) if (isSame(value, next[field])) old[field] = next[field];
+}
+
+/**
+ * Reports whether two values of a field are equal in all their parts.
+ * @param {any} a
+ * @param {any} b
+ * @returns {boolean}
+ */
+function isSame(a, b) {
+  if (a === b || a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return a === b;
+  if (a instanceof Date) return b instanceof Date && a.getTime() === b.getTime();
+  if (a instanceof Decimal) return b instanceof Decimal && a.eq(b);
+  const keys = Object.keys(a);
+  const haveOneShape = Object.getPrototypeOf(a) === Object.getPrototypeOf(b) && keys.length === Object.keys(b).length;
+  return haveOneShape && keys.every((key) => isSame(a[key], b[key]));
 }
 
 /**
