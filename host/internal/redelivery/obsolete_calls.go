@@ -42,7 +42,10 @@ func (o *ObsoleteCalls) Failed(call gstorm.Tuple, in *Tuples) {
 	if _, key, number := o.version(call); number > 0 {
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.waiting[in], o.newest[key] = true, o.newest[key]
+		if _, known := o.newest[key]; !known {
+			o.newest[key] = 0
+		}
+		o.waiting[in] = true
 		o.watching.Store(true)
 	}
 }

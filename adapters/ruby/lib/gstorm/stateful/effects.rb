@@ -45,7 +45,7 @@ module Gstorm
       while (i -= 1) >= 0
         value = values[i]
         next if Integer === value
-        next values[i] = "#{value}" if String === value && (value.ascii_only? || WireValues.plain_text?(value)) # rubocop:disable Style/RedundantInterpolation
+        next values[i] = "#{value}" if String === value && (value.ascii_only? || WireValues.plain_text?(value)) # the fastest copy
         return false unless WireValues.plain_other?(value)
       end
       @plain ? @plain << values : @plain = [id, values]

@@ -77,7 +77,7 @@ module Gstorm
         return unless has_its_default && !value.compare_by_identity? && value.keys.all?(String)
 
         items = value.values
-        value = Hash[value] # rubocop:disable Style/HashConversion -- JSON is faster for a Hash of no subclass
+        value = Hash[value] # JSON is faster for a Hash of no subclass
       else
         return unless value.instance_of?(Array)
 
