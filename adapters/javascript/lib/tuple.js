@@ -14,7 +14,8 @@ const FIXED = Symbol('fixed');
 
 /**
  * What the classes that classOf makes add to a tuple. DIFFERS reports whether a field has another value than an array has at its position.
- * @typedef {{ [FIELDS]: string[], [KNOWN]?: Set<string>, [FIXED]?: true, [DIFFERS](values: unknown[]): boolean, [field: string]: unknown }} Kind
+ * @typedef {{ [FIELDS]: string[], [KNOWN]?: Set<string>, [FIXED]?: true,
+ *   [DIFFERS](values: unknown[]): boolean, [field: string]: unknown }} Kind
  */
 
 /**
@@ -248,8 +249,8 @@ function classOf(fields, size, known) {
 }
 
 /**
- * Returns classOf for the rows of a table. They have no properties of a tuple that would hide a missing field, and always have the same fields, so
- * user code that allows for a missing one is mistaken too.
+ * Returns classOf for the rows of a table. They have no properties of a tuple that would hide a missing field. They always have the same
+ * fields, so user code that allows for a missing one is mistaken too.
  * @param {string[]} fields
  */
 function rowClassOf(fields) {
@@ -260,7 +261,9 @@ function rowClassOf(fields) {
       throw noField(this, name);
     },
   });
-  for (const name of ['id', 'task', 'component', 'stream']) if (!fields.includes(name)) Object.defineProperty(made.prototype, name, refuse(name));
+  for (const name of ['id', 'task', 'component', 'stream']) {
+    if (!fields.includes(name)) Object.defineProperty(made.prototype, name, refuse(name));
+  }
   Object.defineProperty(made.prototype, FIXED, { value: true });
   return made;
 }

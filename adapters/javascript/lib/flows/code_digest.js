@@ -6,7 +6,8 @@ const path = require('node:path');
 // gstorm notices an edit of a step over a table by a digest. A function does not show its closure, so what it names is found in the files.
 
 /** Matches the line that declares a variable with a literal. */
-const LITERAL = /^[ \t]*(?:export )?(?:const|let) (?<name>\w+)(?::[^=\n]+)? = (?<text>(?:[-\d'"`[{]|true|false|new (?:Decimal|Set|Map)\().*)/gm;
+const LITERAL =
+  /^[ \t]*(?:export )?(?:const|let) (?<name>\w+)(?::[^=\n]+)? = (?<text>(?:[-\d'"`[{]|true|false|new (?:Decimal|Set|Map)\().*)/gm;
 
 /** Matches a function, class or variable at the top level, with its further lines. */
 const DECLARATION = /^(?:export )?(?:(?:async )?function|class|const|let) (?<name>\w+)(?<text>.*(?:\r?\n[ \t)\]}].*|\r?\n(?=\r?\n))*)/gm;
@@ -60,8 +61,8 @@ function declarationsFor(file) {
 }
 
 /**
- * Returns the keys code and reads_clock of a step. The digest is of a function's source text without whitespace and lines of comments, and of the
- * declarations, data files and environment variables that it names.
+ * Returns the keys code and reads_clock of a step. The digest is of a function's source text without whitespace and lines of comments,
+ * and of the declarations, data files and environment variables that it names.
  * @param {Function} call
  * @param {{ file?: string, line?: number }} [at] the position of its step
  */
