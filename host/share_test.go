@@ -151,7 +151,11 @@ func (m *member) await(t *testing.T, want func(host.Progress) bool) {
 		select {
 		case <-changed:
 		case err := <-m.ended:
-			t.Fatalf("the worker has ended: %v", err)
+			m.ended <- err                             // for whoever stops it
+			if p, _ := m.worker.Progress(); !want(p) { // it may end right after its last change
+				t.Fatalf("the worker has ended at %+v: %v", p, err)
+			}
+			return
 		case <-limit:
 			t.Fatalf("the worker stays at %+v", p)
 		}
