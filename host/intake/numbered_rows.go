@@ -69,7 +69,8 @@ func (f *InFlight) AnswerRows(first, last uint64, answered func(e *Tuple, rows i
 	next := first + uint64(rows)
 	f.takeRows(e.Block, rows)
 	f.timeouts.answer(next - 1)
-	if f.ticks = 0; f.oldest == first {
+	f.ticks = 0
+	if f.oldest == first {
 		f.oldest = next
 	}
 	answered(e, rows)

@@ -23,7 +23,7 @@ const mostRows = 4096
 
 // blockWriter is what the writer of a session needs for blocks.
 type blockWriter struct {
-	on     bool // the process takes blocks; with rows.Arrays it gets their rows in batches instead
+	on     bool // the process has multilang.FeatureBlock; see also boltSession.numbered
 	rows   session.RowEncoder
 	width  int          // the number of fields of the inputs
 	parts  []encodedRun // of the current batch
@@ -41,7 +41,7 @@ type encodedRun struct {
 
 func (s *boltSession) prepareBlocks() {
 	if s.takesNumberedRows() {
-		s.blocks.rows.Arrays, s.numbered = true, &numberedReader{resultReader: newResultReader(s)}
+		s.blocks.rows.Arrays, s.numbered = true, newNumberedReader(s)
 		return
 	}
 	if !s.p.Extension().Has(multilang.FeatureBlock) {
@@ -71,7 +71,9 @@ func (s *boltSession) nextBatch() *transfer.Batch {
 // encodeRuns sets blockWriter.parts. It returns false if the runs of the batch have to be split.
 func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 	w := &s.blocks
-	if !w.on && !w.rows.Arrays || s.lifetime.most > 0 || s.isolation.on || s.Redeliveries.Blocking() {
+	takesBlocks := w.on || s.numbered != nil
+	needsSingleTuples := s.lifetime.most > 0 || s.isolation.on || s.Redeliveries.Blocking()
+	if !takesBlocks || needsSingleTuples {
 		return false
 	}
 	for len(w.parts) < len(batch.Runs) {

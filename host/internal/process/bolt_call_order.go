@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/host/internal/redelivery"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -60,7 +61,7 @@ func (w *withheldResults) handOver(id uint64, call *gstorm.Tuple) *gstorm.Tuple 
 	if w.byRow[row] = results[1:]; len(results) == 1 {
 		delete(w.byRow, row)
 	}
-	return &gstorm.Tuple{Source: call.Source, JSON: []byte(`[null,"` + row + `"]`)}
+	return new(redelivery.WithoutArguments(call.Source, row))
 }
 
 func (w *withheldResults) take(id uint64) (result heldEmit, ok bool) {

@@ -4,7 +4,9 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/intake"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -15,13 +17,20 @@ import (
 // numberedReader handles the messages about the rows of numbered blocks. The session's reader uses it.
 type numberedReader struct {
 	*resultReader
-	rows intake.NumberedRows // that the results in the block are anchored to
+	rows  intake.NumberedRows // that the results in the block are anchored to
+	given []packed.Field      // a nil for each field, because a result has all its values
+}
+
+func newNumberedReader(s *boltSession) *numberedReader {
+	results := newResultReader(s)
+	return &numberedReader{resultReader: results, given: make([]packed.Field, results.arity)}
 }
 
 // takesNumberedRows reports whether the process answers each tuple in its turn, and together with its effects.
 func (s *boltSession) takesNumberedRows() bool {
-	features, habits := s.p.Extension(), s.Habits()
-	return s.AnswersAtOnce && s.Settings.Acks && features.Has(multilang.FeatureState) && !habits.Batching && !habits.StormAPI
+	keepsState := s.p.Extension().Has(multilang.FeatureState)
+	mayHoldTuples := s.Habits().Batching || s.Habits().StormAPI
+	return s.AnswersAtOnce && s.Settings.Acks && keepsState && !mayHoldTuples
 }
 
 // handle reports whether it has handled a message. Otherwise the session has to.
@@ -63,8 +72,10 @@ func (r *numberedReader) leaveRows() {
 
 // emit adds the tuples of a message to the results, and reports whether it could.
 func (r *numberedReader) emit(m *multilang.Message) bool {
-	isResult := len(m.Anchors) == 1 && m.BadAnchors == 0 && m.Stream == gstorm.DefaultStream && m.Task == 0 && !m.NeedTaskIDs
-	if !isResult || m.Arity != r.arity || r.arity == 0 || m.Invalid != nil || m.Tuple == nil {
+	hasOneAnchor := len(m.Anchors) == 1 && m.BadAnchors == 0
+	goesByGroupings := m.Stream == gstorm.DefaultStream && m.Task == 0 && !m.NeedTaskIDs
+	hasValidValues := m.Invalid == nil && m.Tuple != nil && m.Arity == r.arity && r.arity > 0
+	if !hasOneAnchor || !goesByGroupings || !hasValidValues {
 		return false
 	}
 	id := m.Anchors[0]
@@ -83,6 +94,18 @@ func (r *numberedReader) emit(m *multilang.Message) bool {
 		r.emitArray(rows.Next(), stamp)
 	}
 	return true
+}
+
+// emitArray emits one result, given as the text of a tuple, or adds it to the block.
+func (r *numberedReader) emitArray(text []byte, stamp acker.Stamp) {
+	if r.packs {
+		if _, added := r.block.AddScalars(text, r.given, nil); added {
+			r.addedResult(stamp)
+			return
+		}
+	}
+	r.send()
+	r.emitJSON(text, stamp)
 }
 
 // ack acks a range of IDs, in which rows of blocks may alternate with single tuples.

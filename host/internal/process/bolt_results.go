@@ -216,16 +216,7 @@ func (r *resultReader) emitResults(n int, stamp acker.Stamp, row []byte) {
 	}
 }
 
-// emitArray is emitResults for one result, as the text of a tuple.
-func (r *resultReader) emitArray(text []byte, stamp acker.Stamp) {
-	if r.packs && r.block.AddArray(text, r.arity) {
-		r.addedResult(stamp)
-		return
-	}
-	r.send()
-	r.emitJSON(text, stamp)
-}
-
+// addedResult gives the last row of the block its stamp, and sends the block if it is full.
 func (r *resultReader) addedResult(stamp acker.Stamp) {
 	r.block.Stamps = append(r.block.Stamps, stamp)
 	if r.block.Len() == tree.MostShared || r.block.Size() >= resultBytes {

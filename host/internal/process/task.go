@@ -162,7 +162,9 @@ func (c *Child) spec() (child.Spec, error) {
 	if c.Memory.Table != nil {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureEvict)
 	}
-	if c.Settings.Acks && (c.AnswersAtOnce && c.Component.OnlyComputes() || c.Component.IsSQLFunction() && task.Concurrency(c.Component) == 1) {
+	computesBlocks := c.AnswersAtOnce && c.Component.OnlyComputes()
+	isSerialFunction := c.Component.IsSQLFunction() && task.Concurrency(c.Component) == 1
+	if c.Settings.Acks && (computesBlocks || isSerialFunction) {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureBlock)
 	}
 	if len(c.Component.MeasuredSteps()) > 0 {

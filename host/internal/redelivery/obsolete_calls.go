@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/callrow"
 )
 
-// mostHurried is up to how many failed rows a later result ends the delays of their retries. With more, each result would cost too much.
+// mostHurried is the number of failed rows up to which a newer result makes the obsolete retry due at once. With more, the search would cost too much.
 const mostHurried = 256
 
 // ObsoleteCalls finds the failed calls of a function of SQL whose row has changed since, and has a newer result. Such a call would fail for
@@ -73,6 +73,11 @@ func (o *ObsoleteCalls) See(result gstorm.Tuple) {
 	}
 }
 
+// WithoutArguments returns a call with a row and no arguments. The function's bolt answers it with null, and does not call the function.
+func WithoutArguments(source *gstorm.Source, row string) gstorm.Tuple {
+	return gstorm.Tuple{Source: source, JSON: []byte(`[null,"` + row + `"]`)}
+}
+
 // Disarm removes the arguments of the obsolete calls among retries, so that they pass the function's bolt as retractions do.
 func (o *ObsoleteCalls) Disarm(retries []transfer.Delivery) {
 	for i := 0; i < len(retries) && o.Watching(); i++ {
@@ -80,7 +85,7 @@ func (o *ObsoleteCalls) Disarm(retries []transfer.Delivery) {
 		row, key, number := o.version(*call)
 		o.mu.Lock()
 		if number > 0 && number < o.newest[key] {
-			*call = gstorm.Tuple{Source: call.Source, JSON: []byte(`[null,"` + row + `"]`)}
+			*call = WithoutArguments(call.Source, row)
 		}
 		o.mu.Unlock()
 	}

@@ -356,5 +356,6 @@ func (w *Env) takesValues(c *plan.Component) bool {
 // when its call returns, and with checkpoints and dead letters no tuple fails its tree.
 func (w *Env) TakesBlocks(c *plan.Component) bool {
 	answersInTurn := (c.OnlyComputes() || c.OnlyKeepsState()) && Concurrency(c) == 1
-	return w.Checkpoints != nil && w.Letters != nil && w.Manual == nil && answersInTurn && (c.IsSQLFunction() || !w.takesValues(c))
+	runAllowsBlocks := w.Checkpoints != nil && w.Letters != nil && w.Manual == nil
+	return runAllowsBlocks && answersInTurn && (c.IsSQLFunction() || !w.takesValues(c))
 }

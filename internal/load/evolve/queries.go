@@ -222,7 +222,7 @@ func (m *matching) queryDifference(o, n *part) *difference {
 	called, calls := functionsOf(m.stored, o), functionsOf(m.fresh, n)
 	if runsSteps := slices.ContainsFunc(slices.Concat(called, calls), job.RunsSteps); runsSteps && changes != nil {
 		if !slices.Equal(called, calls) || slices.ContainsFunc(changes, flowsql.ShowsCalls) {
-			changes = []string{"a step with a function was added or removed, or gets or makes other fields (a project before it keeps new fields of its table away)"}
+			changes = []string{"a step with a function was added or removed, or gets or makes other fields (a project before the step avoids this when its table gets a new field)"}
 		}
 	}
 	if changes == nil && len(called) == len(calls) && !slices.Equal(called, calls) { // plans only have the names of CREATE FUNCTION

@@ -66,7 +66,8 @@ func withKeyOf(in, result *relation) *relation {
 	if result.key == nil && in.key != nil && result.hasAll(in.key) {
 		result.key, result.trustsKey = in.key, in.trustsKey
 	}
-	if result.origins, result.lostKey = in.origins, in.lostKey; result.key == nil && in.key != nil {
+	result.origins, result.lostKey = in.origins, in.lostKey
+	if result.key == nil && in.key != nil {
 		result.lostKey = in.key
 	}
 	return result

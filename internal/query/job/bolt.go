@@ -441,7 +441,7 @@ func (q *query) exported(row value.Row, more ...any) []any {
 }
 
 // now returns the processing time in microseconds. Windows go by milliseconds.
-// now returns the processing time. Released tests send rows with the system's time, so that holds until a harness has left its default start.
+// A harness starts at the next midnight by default. While its clock stands there, now returns the system's time, on which released tests rely.
 func (q *query) now() int64 {
 	const day = 24 * time.Hour
 	now := q.context.Now()

@@ -182,21 +182,6 @@ func (b *Block) AddScalars(text []byte, given []Field, last []byte) (rest []byte
 	return text, true
 }
 
-// AddArray is AddScalars for a whole array with so many elements, of which there is at least one.
-func (b *Block) AddArray(text []byte, arity int) bool {
-	row := binary.AppendUvarint(append(b.bytes, 0, 0, ofValues), uint64(arity))
-	for range arity {
-		var size int
-		row, size = appendJSONScalar(row, text[1:])
-		text = text[1+size:]
-		if size == 0 || text[0] != ',' && text[0] != ']' {
-			return false
-		}
-	}
-	b.end(row)
-	return true
-}
-
 // appendJSONScalar packs the first value of a text, and returns its size there; 0: it can't be packed.
 func appendJSONScalar(row, text []byte) (_ []byte, size int) {
 	switch text[0] {
