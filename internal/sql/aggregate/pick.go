@@ -18,15 +18,21 @@ func (in *Input) position() []byte {
 	return value.AppendKey(in.Order, in.Value)
 }
 
-// Keeps reports whether an integer leaves the minimum or maximum so far as it is, as most do.
+// Keeps reports whether an integer or a typed string leaves the minimum or maximum so far as it is, as most do. false also means that it is not known.
 func (p Pick) Keeps(accumulator, v any) bool {
 	row, _ := accumulator.([]any)
-	n, whole := v.(int64)
-	if !whole || len(row) == 0 || p.Positional {
+	if len(row) == 0 || p.Positional {
 		return false
 	}
-	best, both := row[0].(int64)
-	return both && (n == best || n < best == p.Last)
+	switch v := v.(type) {
+	case int64:
+		best, both := row[0].(int64)
+		return both && (v == best || v < best == p.Last)
+	case string:
+		best, both := row[0].(string)
+		return both && !p.Untyped && (v == best || v < best == p.Last)
+	}
+	return false
 }
 
 // Add implements Function.

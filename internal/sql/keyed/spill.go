@@ -158,6 +158,9 @@ func (t *Table) evict(e *Entry) error {
 	}
 	t.place(e.Key, nil)
 	d.only, d.low, d.high, d.hand = d.only+1, min(d.low, e.Key), max(d.high, e.Key), e.Key
+	if t.objects == nil {
+		e.Row, e.Packed = nil, "" // another table may share the key, which keeps the entry alive: see NewEntry
+	}
 	return nil
 }
 

@@ -18,6 +18,7 @@ type Store struct {
 	undo    []replaced
 	edits   []edit
 	tallies []tallied
+	marked  []*Entry // since the last Commit
 	Copies  bool // values of rows have to be copied before they are kept
 	buffer  []byte
 	free    box.Slab[value.Tally]
@@ -79,18 +80,22 @@ type Packed struct {
 // Changes calls put with each entry that has changed since the last call, and with nil for a deleted one. stored is only valid during the call.
 // It returns the packed entries instead, which any goroutine may read.
 func (s *Store) Changes(put func(table int, key string, stored []byte)) (rest []Packed) {
-	for i, t := range s.tables {
+	packed := 0
+	for _, t := range s.tables {
 		if !s.tracked { // nothing was stored or restored so far
 			t.dirty = t.All()
 		}
+		if t.Packs {
+			packed += len(t.dirty)
+		}
+	}
+	rest = slices.Grow(rest, packed)
+	for i, t := range s.tables {
 		for key := range t.deleted {
 			put(i, key, nil)
 		}
 		for _, key := range t.expired {
 			put(i, key, nil)
-		}
-		if t.Packs {
-			rest = slices.Grow(rest, len(t.dirty))
 		}
 		for _, e := range t.dirty {
 			if e.dirty, e.stored = 0, true; t.Packs && e.Packed != "" {
@@ -99,10 +104,21 @@ func (s *Store) Changes(put func(table int, key string, stored []byte)) (rest []
 				put(i, e.Key, s.encode(e))
 			}
 		}
-		t.dirty, t.deleted, t.expired = make([]*Entry, 0, len(t.dirty)), nil, nil
+		t.emptyDirty()
+		t.deleted, t.expired = nil, nil
 	}
 	s.tracked = true
 	return rest
+}
+
+// emptyDirty forgets the changed entries. It keeps the memory of their list unless that was mostly unused.
+func (t *Table) emptyDirty() {
+	if len(t.dirty) < cap(t.dirty)/4 {
+		t.dirty = make([]*Entry, 0, len(t.dirty))
+		return
+	}
+	clear(t.dirty)
+	t.dirty = t.dirty[:0]
 }
 
 // encode returns the stored form of an entry's row, which is valid until the next change.
@@ -145,12 +161,15 @@ func (s *Store) Revert(from, to Position) {
 	for _, t := range slices.Backward(s.tallies[from.tallies:to.tallies]) {
 		*t.place = t.old
 	}
+	for _, e := range s.marked {
+		e.Marked = false
+	}
 }
 
 // Commit empties the undo log.
 func (s *Store) Commit() {
 	const few = 24
-	s.tallies = s.tallies[:0]
+	s.tallies, s.marked = s.tallies[:0], s.marked[:0]
 	if len(s.undo)+len(s.edits) > few { // a few keep little alive, and the next attempt overwrites them
 		clear(s.undo)
 		clear(s.edits)
@@ -162,6 +181,11 @@ func (s *Store) Commit() {
 func (s *Store) Assign(place *any, v any) {
 	s.edits = append(s.edits, edit{place, *place})
 	*place = v
+}
+
+// Mark sets Entry.Marked, as a hint that saves its owner a lookup in another table. A Revert or an eviction may clear it.
+func (s *Store) Mark(e *Entry) {
+	e.Marked, s.marked = true, append(s.marked, e)
 }
 
 // Own returns a value of a row as the state may keep it.

@@ -39,6 +39,14 @@ type Entry struct {
 	dirty  int32 // its place in Table.dirty, from 1; 0: none
 	stored bool  // the last checkpoint has the key
 	Views  uint8 // how often a reader has decoded it without setting Row
+	Marked bool  // see Store.Mark; anybody may clear it
+}
+
+// NewEntry returns an entry with a copy of a key.
+func NewEntry(key []byte, row value.Row) *Entry {
+	e, text := box.WithTrailer[Entry](len(key))
+	e.Key, e.Row = box.String(text, key), row
+	return e
 }
 
 // Value returns the row of an entry, or nil for a nil one.
@@ -108,13 +116,14 @@ func (t *Table) Put(key string, row value.Row) {
 
 // ReplacePacked is Put for an encoded row. It copies both, and returns the key and the entry before; nil: none.
 func (t *Table) ReplacePacked(key, packed []byte) (_ string, old *Entry) {
-	e := &Entry{}
-	if len(packed) > box.ShortRow {
-		e.Key, e.Packed = string(key), string(packed)
+	var e *Entry
+	if len(key)+len(packed) > box.ShortRow { // Value drops a long packed row, which its key must not keep alive
+		e = NewEntry(key, nil)
+		e.Packed = string(packed)
 	} else {
-		t.Store.buffer = append(append(t.Store.buffer[:0], key...), packed...)
-		both := string(t.Store.buffer)
-		e.Key, e.Packed = both[:len(key)], both[len(key):]
+		var text []byte
+		e, text = box.WithTrailer[Entry](len(key) + len(packed))
+		e.Key, e.Packed = box.String(text[:len(key)], key), box.String(text[len(key):], packed)
 	}
 	return e.Key, t.PutEntry(e.Key, e)
 }
@@ -190,14 +199,13 @@ func (t *Table) Note(e *Entry) {
 	}
 }
 
-// Edit returns the entry of a key for Store.Assign; row is nil if there is none.
-func (t *Table) Edit(key []byte) (_ string, row value.Row) {
+// Edit returns the entry of a key, whose Value is ready for Store.Assign; nil: there is none.
+func (t *Table) Edit(key []byte) *Entry {
 	e := t.Find(key)
-	if e == nil {
-		return "", nil
+	if e != nil {
+		t.Note(e)
 	}
-	t.Note(e)
-	return e.Key, e.Value()
+	return e
 }
 
 // Scan visits the entries whose keys begin with prefix, from prefix+from on, while visit returns true. visit must not change the table.

@@ -35,7 +35,7 @@ func TestATableIsAMap(t *testing.T) {
 				table.Put(key, nil)
 				delete(next, key)
 			default:
-				if _, row := table.Edit([]byte(key)); row != nil && !table.Packs {
+				if row := table.Edit([]byte(key)).Value(); row != nil && !table.Packs {
 					store.Assign(&row[0], n)
 					next[key] = n
 				}
@@ -147,5 +147,16 @@ func TestPartitionsKeepTheirOrder(t *testing.T) {
 		if n := len(slices.Collect(h.all())); n != tree.len() {
 			t.Fatalf("seed %d: %d of %d entries are visited", seed, n, tree.len())
 		}
+	}
+}
+
+// A mark says that another table has the key, which a failed attempt may have taken back.
+func TestAFailedAttemptLeavesNoMark(t *testing.T) {
+	var store Store
+	kept, undone := NewEntry([]byte("a"), nil), NewEntry([]byte("b"), nil)
+	_ = store.Attempt(func() { store.Mark(kept) })
+	_ = store.Attempt(func() { store.Mark(undone); value.Fail("no") })
+	if !kept.Marked || undone.Marked {
+		t.Errorf("the marks are %v and %v, want true and false", kept.Marked, undone.Marked)
 	}
 }

@@ -75,7 +75,7 @@ func (a *Aggregates) change(accumulators value.Row, group string, c Change, arri
 		if call.Repeats > 0 {
 			a.skips[i] = a.skips[call.Repeats-1]
 		} else {
-			a.skips[i] = call.Filter != nil && call.Filter(c.Row) != true
+			a.skips[i] = call.Filter != nil && !isTrue(call.Filter(c.Row))
 		}
 		if a.skips[i] {
 			continue
@@ -232,18 +232,14 @@ func (a *Aggregates) seesFirst(in *aggregate.Input, bit int64) bool {
 
 // newSeen returns an entry of Aggregates.seen. With a short key it is one object, so that finding it is one cache miss.
 func newSeen(key []byte, bits int64) *keyed.Entry {
-	const shortKey = 48
-	if len(key) > shortKey {
-		return &keyed.Entry{Key: string(key), Row: value.Row{bits}}
-	}
-	all := new(struct {
+	type seen struct {
 		entry keyed.Entry
 		row   [1]any
-		key   [shortKey]byte
-	})
-	all.row[0] = bits
-	all.entry = keyed.Entry{Key: box.String(all.key[:len(key)], key), Row: all.row[:]}
-	return &all.entry
+	}
+	s, text := box.WithTrailer[seen](len(key))
+	s.row[0] = bits
+	s.entry = keyed.Entry{Key: box.String(text, key), Row: s.row[:]}
+	return &s.entry
 }
 
 // ownKey returns the key of a value in Values. It is valid until the next one is made.

@@ -132,7 +132,7 @@ func appendEmitted(changes []Change, e value.Row, sign int) []Change {
 
 // total adds a change to the entry of its partition.
 func (o *Analytic) total(partition string, change Change) {
-	_, e := o.Partitions.Edit([]byte(partition))
+	e := o.Partitions.Edit([]byte(partition)).Value()
 	if e == nil {
 		e = value.Row{int64(0), make(value.Row, len(o.Totals.List)), value.Row{}}
 		o.Partitions.Put(partition, e)
@@ -317,7 +317,7 @@ func (u *update) write(put func(key string, e *keyed.Entry) *keyed.Entry) {
 		put(e.Key, e)
 	}
 	if u.summary != nil {
-		_, e := u.Partitions.Edit([]byte(u.partition))
+		e := u.Partitions.Edit([]byte(u.partition)).Value()
 		u.Partitions.Store.Assign(&e[partitionSummary], u.summary)
 	}
 	u.span.Items, u.entries = nil, nil

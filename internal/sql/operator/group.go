@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/aggregate"
+	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/box"
 )
@@ -93,7 +94,8 @@ func (g *Group) Open(c *Context) (changes []Change) {
 			key = value.AppendKey(key, v)
 		}
 		if c.owns(string(key), len(values)) {
-			changes = g.publish(c, changes, string(key), g.create(string(key), values))
+			e := g.create(key, values)
+			changes = g.publish(c, changes, e.Key, e.Row)
 		}
 	}
 	return changes
@@ -104,8 +106,8 @@ func (g *Group) permanent(e value.Row) bool {
 	return len(g.Key) == 0 || slices.ContainsFunc(g.Totals, func(values value.Row) bool { return slices.EqualFunc(values, e[groupKey].([]any), same) })
 }
 
-// create stores the entry of a group without rows. It copies values.
-func (g *Group) create(key string, values value.Row) value.Row {
+// create stores the entry of a group without rows. It copies key and values.
+func (g *Group) create(key []byte, values value.Row) *keyed.Entry {
 	const parts = groupResult + 1
 	all := make(value.Row, parts+len(values)+len(g.List))
 	e, own, accumulators := all[:parts:parts], all[parts:parts+len(values):parts+len(values)], all[parts+len(values):]
@@ -113,33 +115,36 @@ func (g *Group) create(key string, values value.Row) value.Row {
 		own[i] = g.Groups.Store.Own(v)
 	}
 	e[groupRows], e[groupKey], e[groupAccumulators] = int64(0), own, accumulators
-	g.Groups.Put(key, e)
-	return e
+	entry := keyed.NewEntry(key, e)
+	g.Groups.PutEntry(entry.Key, entry)
+	return entry
 }
 
 // open returns the entry of a change's group, to be edited. It is nil if the change is late, or retracts from a group that has expired.
-func (g *Group) open(c *Context, change Change) (key string, e value.Row) {
+func (g *Group) open(c *Context, change Change) *keyed.Entry {
 	if g.key = g.key[:0]; g.Windowed {
 		end := timeAt(change.Row, g.Window)
 		if g.isLate(c, end) {
-			return "", nil
+			return nil
 		}
 		g.key = value.AppendInt(g.key, end)
 	}
 	g.key = appendKey(g.key, change.Row, g.Key)
-	if key, e = g.Groups.Edit(g.key); change.Sign < 0 && (e == nil || e[groupRows] == int64(0)) {
-		return "", nil
-	} else if e != nil {
-		return key, e
+	group := g.Groups.Edit(g.key)
+	if change.Sign < 0 && (group == nil || group.Value()[groupRows] == int64(0)) {
+		return nil
 	}
-	if key, e = g.reopen(c); e != nil {
-		return key, e
+	if group == nil {
+		group = g.reopen(c)
 	}
-	key, values := string(g.key), c.rows.take(len(g.Key))
+	if group != nil {
+		return group
+	}
+	values := c.rows.take(len(g.Key))
 	for i, column := range g.Key {
 		values[i] = change.Row[column]
 	}
-	return key, g.create(key, values)
+	return g.create(g.key, values)
 }
 
 // Apply implements Operator.
@@ -152,12 +157,13 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 			withdrawn = g.withdraw(c, withdrawn, change.Row)
 			continue
 		}
-		key, e := g.open(c, change)
-		if e == nil {
+		group := g.open(c, change)
+		if group == nil {
 			continue
 		}
+		key, e := group.Key, group.Value()
 		if defers {
-			g.postpone(c, key, e)
+			g.postpone(c, group)
 		}
 		mayEnd := e[groupRows].(int64)+int64(change.Sign) <= 0
 		if (!defers || mayEnd) && !g.Windowed && !g.touched.has(key) {
@@ -190,8 +196,8 @@ func (g *Group) Apply(c *Context, _ int, changes []Change) []Change {
 // absorb merges the accumulators of some rows into the windowed group of a row.
 func (g *Group) absorb(c *Context, row, accumulators value.Row) {
 	c.Budget.SpendRows(0, 0) // it takes time and state
-	if _, e := g.open(c, Change{row, 1}); e != nil {
-		g.merge(e[groupAccumulators].([]any), accumulators, g.Groups.Store)
+	if group := g.open(c, Change{row, 1}); group != nil {
+		g.merge(group.Value()[groupAccumulators].([]any), accumulators, g.Groups.Store)
 	}
 }
 

@@ -73,7 +73,7 @@ func (p *Pairing) fill(both value.Row, side int, row, other value.Row) value.Row
 }
 
 func (p *Pairing) holds(pair value.Row) bool {
-	if p.Condition != nil && p.Condition(pair) != true {
+	if p.Condition != nil && !isTrue(p.Condition(pair)) {
 		p.met = p.met || p.sameKey(pair)
 		return false
 	}
@@ -143,9 +143,6 @@ func (j *Join) Apply(c *Context, side int, changes []Change) []Change {
 			continue
 		}
 		key := box.View(j.shared)
-		if j.TTL != nil { // it keeps the key; the other tables keep longer ones, which are copies
-			key = strings.Clone(key)
-		}
 		if j.Bounds != nil {
 			result = j.addBounded(c, result, side, key, change.Row)
 			continue

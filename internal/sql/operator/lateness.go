@@ -1,6 +1,9 @@
 package operator
 
-import "github.com/gstorm/gstorm/internal/sql/value"
+import (
+	"github.com/gstorm/gstorm/internal/sql/keyed"
+	"github.com/gstorm/gstorm/internal/sql/value"
+)
 
 // A Group that is Revisable moves each group that it emits to its table of closed groups. A row for such a group moves it back, so the next
 // Advance that finds it due emits it again, once for any number of rows. That also marks the groups that the end of the input has emitted.
@@ -126,13 +129,14 @@ func (g *Group) isLate(c *Context, end int64) bool {
 }
 
 // reopen moves the closed group with the current key back, and returns its entry, to be edited; nil: there is none.
-func (g *Group) reopen(c *Context) (key string, e value.Row) {
+func (g *Group) reopen(c *Context) *keyed.Entry {
 	if !g.Revisable || g.closed.Len() == 0 || value.IntAt(string(g.key[:timeBytes])) > g.latestClosed() {
-		return "", nil
+		return nil
 	}
-	key = string(g.key)
-	if e = g.closed.Get(key); e == nil {
-		return "", nil
+	key := string(g.key)
+	e := g.closed.Get(key)
+	if e == nil {
+		return nil
 	}
 	g.closed.Put(key, nil)
 	g.Groups.Put(key, e)

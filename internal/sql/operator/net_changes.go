@@ -3,6 +3,7 @@ package operator
 import (
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/box"
 )
@@ -142,13 +143,16 @@ func (g *Group) hasStale() bool { return g.stale != nil && g.stale.Len() > 0 }
 // flushes reports whether the current Advance has net changes to emit. If these were turned off, no tick would come for the stored ones.
 func (g *Group) flushes(c *Context) bool { return (c.pacer.flushing || !c.pacer.Nets) && g.hasStale() }
 
-// postpone notes that the current group has changed. key is Group.key.
-func (g *Group) postpone(c *Context, key string, e value.Row) {
-	if g.stale.Find(g.key) == nil {
-		g.stale.Put(key, value.Row{})
+// postpone notes that a group has changed. A marked entry is known to be in stale.
+func (g *Group) postpone(c *Context, group *keyed.Entry) {
+	if !group.Marked {
+		if g.stale.Find(box.Bytes(group.Key)) == nil {
+			g.stale.Put(group.Key, value.Row{})
+		}
+		g.stale.Store.Mark(group)
 	}
-	if g.TTL != nil && !g.permanent(e) {
-		g.TTL.touch(c, key)
+	if g.TTL != nil && !g.permanent(group.Row) {
+		g.TTL.touch(c, group.Key)
 	}
 }
 
@@ -165,11 +169,12 @@ func (g *Group) flushKey(c *Context, key string, emit Emit) {
 	}
 	c.pacer.work -= workPerKey
 	emit(func() []Change {
-		g.key = append(g.key[:0], key...)
-		if _, e := g.Groups.Edit(g.key); e != nil { // a change that was not deferred may have deleted it
-			return g.publish(c, c.room(2), key, e)
+		group := g.Groups.Edit(box.Bytes(key))
+		if group == nil { // a change that was not deferred has deleted it
+			return nil
 		}
-		return nil
+		group.Marked = false
+		return g.publish(c, c.room(2), key, group.Value())
 	})
 }
 
@@ -181,6 +186,9 @@ func (t *Top) flushes(c *Context) bool { return (c.pacer.flushing || !c.pacer.Ne
 // postpones is called before the result of a partition changes, and reports whether the change waits for a flush. The result has count rows,
 // which rowAt returns with their ranks. A first row is never deferred, because most partitions of a deduplication get no other.
 func (t *Top) postpones(c *Context, partition string, count int, rowAt func(int) (value.Row, int64)) bool {
+	if count == 0 && t.TTL == nil { // the end of a partition was not deferred either
+		return false
+	}
 	if t.hasStale() && t.stale.Find(box.Bytes(partition)) != nil {
 		return true
 	}
@@ -192,27 +200,52 @@ func (t *Top) postpones(c *Context, partition string, count int, rowAt func(int)
 		row, rank := rowAt(i)
 		t.record = value.AppendInteger(value.AppendRow(t.record, row), rank)
 	}
-	t.stale.ReplacePacked([]byte(partition), t.record)
+	t.stale.ReplacePacked(box.Bytes(partition), t.record)
 	return true
 }
 
 func (t *Top) flush(c *Context, emit Emit) {
-	for key, emitted := t.stale.First(""); emitted != nil && !t.stale.Stops(key); key, emitted = t.stale.Next("", key) {
-		t.stale.Put(key, nil)
+	var stale *keyed.Entry
+	netChanges := func() []Change {
+		return consolidate(t.appendResult(c, appendRetractions(c, c.room(2*int(min(t.Limit, few))), stale), stale.Key))
+	}
+	for key := ""; t.hasStale(); {
+		if key = t.stale.NextKey(key); t.stale.Stops(key) {
+			return
+		}
+		stale = t.stale.PutEntry(key, nil)
 		c.pacer.work -= workPerKey
-		emit(func() []Change {
-			changes := appendRetractions(c, nil, emitted)
-			t.ranks.reset()
-			current, _ := t.first(key)
-			return consolidate(appendMissing(c, changes, current, nil, 1))
-		})
+		emit(netChanges)
 	}
 }
 
+// appendResult adds the current rows of a partition. It leaves packed rows so, because decoded ones take three times the memory.
+func (t *Top) appendResult(c *Context, changes []Change, partition string) []Change {
+	if !t.onlyInserts() {
+		t.ranks.reset()
+		current, _ := t.first(partition)
+		return appendMissing(c, changes, current, nil, 1)
+	}
+	for i, e := range t.hold(partition) {
+		_, row, _ := c.counted(e)
+		changes = appendRanked(c, changes, row, int64(i+1), 1)
+	}
+	return changes
+}
+
 // appendRetractions retracts the emitted rows of a partition, given its entry of stale.
-func appendRetractions(c *Context, changes []Change, emitted value.Row) []Change {
-	for pair := range slices.Chunk(emitted, 2) {
-		changes = appendRanked(c, changes, pair[0].([]any), pair[1].(int64), -1)
+func appendRetractions(c *Context, changes []Change, emitted *keyed.Entry) []Change {
+	if emitted.Row != nil || !c.Values.Reuse {
+		for pair := range slices.Chunk(emitted.Value(), 2) {
+			changes = appendRanked(c, changes, pair[0].([]any), pair[1].(int64), -1)
+		}
+		return changes
+	}
+	view := value.ViewOf(emitted.Packed)
+	for range view.Row() / 2 {
+		row := c.rows.take(view.Row())
+		view.Values(row, &c.Values)
+		changes = appendRanked(c, changes, row, view.Int(), -1)
 	}
 	return changes
 }

@@ -98,11 +98,17 @@ type Filter struct{ Condition eval.Func }
 func (f *Filter) Apply(_ *Context, _ int, changes []Change) []Change {
 	kept := changes[:0]
 	for _, c := range changes {
-		if f.Condition(c.Row) == true {
+		if isTrue(f.Condition(c.Row)) {
 			kept = append(kept, c)
 		}
 	}
 	return kept
+}
+
+// isTrue is v == true without a call of the runtime.
+func isTrue(v any) bool {
+	is, _ := v.(bool)
+	return is
 }
 
 // Check fails the rows for which Valid fails, and passes on the others.
@@ -257,6 +263,7 @@ type TTL struct {
 	Retracts bool
 }
 
+// touch renews the time to live of a key, which it copies.
 func (t *TTL) touch(c *Context, key string) {
 	if t == nil {
 		return
@@ -276,7 +283,7 @@ func (t *TTL) touch(c *Context, key string) {
 const unstamped = Beginning
 
 func (t *TTL) schedule(key string, end int64) {
-	t.Ends.Put(key, value.Row{end})
+	t.Ends.Put(strings.Clone(key), value.Row{end})
 	t.Due.Put(timeKey(end)+key, value.Row{})
 }
 

@@ -69,7 +69,7 @@ func (s *Sessions) enter(c *Context, partition string, at int64, row value.Row) 
 	hasAllParts := s.Into == nil && len(other) > sessionDue || len(other) > sessionAccumulators
 	reopens := isClosed(other) && end > other[sessionEnd].(int64)
 	if hasAllParts && startOf(key) <= at && !reopens {
-		_, session := s.Open.Edit(box.Bytes(key))
+		session := s.Open.Edit(box.Bytes(key)).Value()
 		if isClosed(session) {
 			s.revisions = append(s.revisions, Change{slices.Concat(row, windowOf(startOf(key), session[sessionEnd].(int64))), 1})
 		}

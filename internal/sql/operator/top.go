@@ -2,9 +2,11 @@ package operator
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // Ranking says how rows that are equal in the order are numbered.
@@ -43,12 +45,12 @@ type Top struct {
 	stale       *Table // for the partitions whose changes wait for a flush: the rows that they have emitted, each with its rank
 	pruned      int    // the size of Rows after the last prune
 	key, record []byte
-	partition   string // of the last row
+	partition   string // of the last row that add has got
 	bar         bar
 	before      touched[[]ranked] // the results of partitions
 	ranks       scratch[ranked]
-	held        []*keyed.Entry // the entries of the partition that insert changes
-	moved       []value.Row    // their rows that rank behind the new one
+	held        []*keyed.Entry // see hold
+	moved       []value.Row    // the rows that rank behind the one that insert adds
 }
 
 // bar caches the key of the last row of a full partition, which rejects most rows. It is valid while Top.Rows has this version.
@@ -104,8 +106,7 @@ func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
 		before := t.before.values[i]
 		if t.postpones(c, partition, len(before), func(i int) (value.Row, int64) { return before[i].row, before[i].rank }) {
 			if len(after) == 0 {
-				result = appendRetractions(c, result, t.stale.Get(partition))
-				t.stale.Put(partition, nil)
+				result = appendRetractions(c, result, t.stale.PutEntry(partition, nil))
 			}
 			continue
 		}
@@ -119,7 +120,7 @@ func (t *Top) Apply(c *Context, _ int, changes []Change) (result []Change) {
 	return result
 }
 
-// place sets the key of a row in Rows, and returns its partition. ok is false if it is late.
+// place sets the key of a row in Rows, and returns its partition, which is valid until the next call. ok is false if it is late.
 func (t *Top) place(c *Context, row value.Row) (partition string, ok bool) {
 	if t.key = t.key[:0]; t.Windowed {
 		end := timeAt(row, t.Window)
@@ -129,11 +130,9 @@ func (t *Top) place(c *Context, row value.Row) (partition string, ok bool) {
 		t.key = value.AppendInt(t.key, end)
 	}
 	t.key = appendKey(t.key, row, t.Partition)
-	if string(t.key) != t.partition {
-		t.partition = string(t.key)
-	}
+	size := len(t.key)
 	t.key = t.appendTieBreak(c, appendSortKey(t.key, t.Order, row), row)
-	return t.partition, true
+	return box.View(t.key[:size]), true
 }
 
 // insert is Apply for one change if onlyInserts. It reads the partition once.
@@ -148,15 +147,14 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 	if t.isBelowBar(partition) {
 		return result
 	}
-	rows := t.held[:0]
-	t.Rows.Entries(partition, "", func(e *keyed.Entry) bool { rows = append(rows, e); return int64(len(rows)) < t.Limit })
-	t.held = rows
+	rows := t.hold(partition)
 	at := len(rows)
 	for at > 0 && string(t.key) < rows[at-1].Key {
 		at--
 	}
 	if int64(at) == t.Limit {
-		t.bar = bar{partition, rows[at-1].Key, t.Rows.Version()}
+		last := rows[at-1].Key
+		t.bar = bar{last[:len(partition)], last, t.Rows.Version()}
 		return result
 	}
 	if len(rows) > 0 && t.Late.holds(c) {
@@ -189,6 +187,16 @@ func (t *Top) insert(c *Context, result []Change, change Change) []Change {
 	return result
 }
 
+// hold returns the entries of a partition's result if onlyInserts. The list is valid until the next call.
+func (t *Top) hold(partition string) []*keyed.Entry {
+	t.held = t.held[:0]
+	t.Rows.Entries(partition, "", func(e *keyed.Entry) bool {
+		t.held = append(t.held, e)
+		return int64(len(t.held)) < t.Limit
+	})
+	return t.held
+}
+
 // isBelowBar reports whether the current row is known to rank beyond the limit.
 func (t *Top) isBelowBar(partition string) bool {
 	b := &t.bar
@@ -201,6 +209,10 @@ func (t *Top) add(c *Context, change Change) {
 	if !ok {
 		return
 	}
+	if partition != t.partition {
+		t.partition = strings.Clone(partition)
+	}
+	partition = t.partition
 	if t.Retracts && t.isBelowBar(partition) { // the result stays as it is
 		t.Rows.Count(string(t.key), slices.Clone(change.Row), change.Sign)
 		t.bar.version = t.Rows.Version()

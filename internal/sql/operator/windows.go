@@ -103,7 +103,7 @@ func (p *Panes) Apply(c *Context, _ int, changes []Change) (result []Change) {
 // accumulators returns the accumulators of a row's pane and key, to be edited.
 func (p *Panes) accumulators(in pane, row value.Row) value.Row {
 	p.key = appendKey(value.AppendInt(value.AppendInt(p.key[:0], in.first), in.last), row, p.Key)
-	_, e := p.open.Edit(p.key)
+	e := p.open.Edit(p.key).Value()
 	if e == nil {
 		windowOf(p.start(in, in.first), in.last) // a time out of range must fail this row, not the whole pane when it is merged
 		e = value.Row{p.open.Store.OwnColumns(row, p.Key), make(value.Row, len(p.Into.List))}

@@ -11,9 +11,9 @@ import (
 
 const (
 	// The values of GOGC: Go's own, the highest of Pace, and that of CollectEarly.
-	usualPercent, mostPercent, earlyPercent = 100, 200, 30
+	usualPercent, mostPercent, earlyPercent = 100, 300, 30
 	// collectorCores is how much of a core the garbage collector may use before the heap gets more room.
-	collectorCores = 0.1
+	collectorCores = 0.05
 	// mostExtra is the most bytes by which Pace lets the heap grow further.
 	mostExtra = 512 << 20
 )
@@ -28,7 +28,7 @@ var pacer struct {
 	spent        float64   // CPU seconds of all collections until then
 }
 
-// Pace trades memory for CPU time while the garbage collector is busy: the heap may then grow to three times its live size instead of twice that,
+// Pace trades memory for CPU time while the garbage collector is busy: the heap may then grow to four times its live size instead of twice that,
 // but by at most extra bytes or 512 MB more. It does nothing if GOGC is set, or after CollectEarly.
 func Pace(extra int64) {
 	pacer.Lock()

@@ -10,8 +10,8 @@ func TestOnlyABusyCollectorGetsMoreMemory(t *testing.T) {
 		want               int
 	}{
 		"idle":                {100, 0.01, 50 * mb, 512 * mb, 100},
-		"busy":                {100, 0.125, 50 * mb, 512 * mb, 125},
-		"very busy":           {200, 0.9, 50 * mb, 512 * mb, 200},
+		"busy":                {100, 0.0625, 50 * mb, 512 * mb, 125},
+		"very busy":           {200, 0.9, 50 * mb, 512 * mb, 300},
 		"idle again":          {200, 0, 50 * mb, 512 * mb, 100},
 		"a large state":       {100, 0.9, 5120 * mb, 512 * mb, 110},
 		"a small container":   {100, 0.9, 80 * mb, 8 * mb, 110},

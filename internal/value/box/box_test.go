@@ -28,3 +28,21 @@ func TestValuesAreOrdinary(t *testing.T) {
 		}
 	}
 }
+
+func TestATrailerOfAnySizeLeavesItsNeighboursAlone(t *testing.T) {
+	for size := range 2 * ShortRow {
+		var heads [8]*int
+		var trailers [8][]byte
+		for i := range heads {
+			heads[i], trailers[i] = WithTrailer[int](size)
+		}
+		for i := range heads {
+			copy(trailers[i], strings.Repeat("x", size))
+		}
+		for i, head := range heads {
+			if *head != 0 || string(trailers[i]) != strings.Repeat("x", size) {
+				t.Fatalf("with %d bytes, the head is %d and the trailer %q", size, *head, trailers[i])
+			}
+		}
+	}
+}
