@@ -62,7 +62,6 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 		d.warnOfFormerRows(o)
 		d.noteRereads(o)
 		d.warnOfSkippedSteps(o)
-		d.warnOfEditedCode(o)
 	}
 	d.addNew()
 	d.Warnings = append(d.Warnings, twins(fresh)...)

@@ -127,20 +127,3 @@ func (r *rebuilding) warnOfEarlierChanges() {
 		}
 	}
 }
-
-// warnOfEditedCode names a function over a table whose source text has changed, because its query keeps the results of the former one.
-func (d *deciding) warnOfEditedCode(o *part) {
-	n := d.next[o]
-	if n == nil || o.Code == nil || n.Code == nil || slices.Equal(o.Code, n.Code) {
-		return
-	}
-	query := n.ID[:strings.LastIndex(n.ID, ".call")]
-	which := "the function"
-	if len(n.Code) > 1 {
-		which = "a function of the steps that begin"
-	}
-	if !slices.ContainsFunc(d.edits, func(e edit) bool { return e.verb == Rebuild }) {
-		d.Warnings = append(d.Warnings, fmt.Sprintf("%s at %s was edited, and the rows that %s has stored keep their former results until they change: "+
-			"%s computes all of them again", which, n.of.At, query, flag(Rebuild, query)))
-	}
-}

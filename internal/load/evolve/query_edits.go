@@ -69,6 +69,9 @@ func (d *deciding) hasNewTarget(o, n *part) bool {
 // queryEdit returns why the state of a query, or what it has written, does not fit the new version. It decides how the target is corrected.
 func (d *deciding) queryEdit(o, n *part) *difference {
 	differs := d.queryDifference(o, n)
+	if differs == nil {
+		differs = d.codeEdit(o)
+	}
 	if differs != nil && !differs.readable {
 		return differs
 	}
@@ -88,6 +91,26 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 	return &difference{why, readable}
 }
 
+// codeEdit returns a difference if a stored part is the last stage of a query over tables, and one of its functions has another source text now.
+func (d *deciding) codeEdit(query *part) *difference {
+	sameCode := func(was, is string) bool { return was == is || was == "" || is == "" }
+	for _, function := range d.stored {
+		next := d.next[function]
+		if next == nil || lastStage(function.ID) != query.ID || function.Code == nil || next.Code == nil {
+			continue
+		}
+		if slices.EqualFunc(function.Code, next.Code, sameCode) {
+			continue
+		}
+		which := "the function"
+		if len(next.Code) > 1 {
+			which = "a function of the steps that begin"
+		}
+		return &difference{fmt.Sprintf("%s at %s was edited, and the stored rows have the results of its former code", which, next.of.At), true}
+	}
+	return nil
+}
+
 // addedStage returns a message if a later stage of a query gets state, which would lack the rows so far; otherwise "".
 func (d *deciding) addedStage(o, n *part) string {
 	before, now := find(d.stored, lastStage(o.ID)), find(d.fresh, lastStage(n.ID))
@@ -104,6 +127,10 @@ func (d *deciding) addedStage(o, n *part) string {
 
 // refuseQuery refuses the state of a query or view, and says what each choice does to the target.
 func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference) {
+	if d.onlyStoresLookupTables(o, n) {
+		d.refuse(from, s, "%s: %s. Add %s: it then loads its lookup tables again, and continues with the next event", o.ID, differs.what, flag(Reset, o.ID))
+		return
+	}
 	last, name, target := find(d.fresh, lastStage(n.ID)), resultName(n.ID), "the sink"
 	if n.Kind == viewKind {
 		last = queryOf(d.fresh, n)
@@ -126,10 +153,19 @@ func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference
 	}
 	choices := []string{rebuildChoice(name) + " computes it again from the history of its sources: " + rebuilds}
 	if differs.readable {
-		choices = append(choices, fmt.Sprintf("%s keeps the stored values: the edit only applies from now on, so %s mixes both versions", flag(Rename, o.ID+"="+n.ID), target))
+		choices = append(choices, fmt.Sprintf("%s keeps the stored values: the edit only applies from now on, so %s mixes both versions if their results differ", flag(Rename, o.ID+"="+n.ID), target))
 	}
 	choices = append(choices, flag(Reset, o.ID)+" starts it empty: "+resets)
 	d.refuse(from, s, "%s: %s. Add one of these flags:\n    %s", o.ID, differs.what, strings.Join(choices, "\n    "))
+}
+
+// onlyStoresLookupTables reports whether a reset of a query loses nothing, because all its state is loaded again from its sources.
+func (d *deciding) onlyStoresLookupTables(o, n *part) bool {
+	if o.Query == nil || n.Query == nil || !o.Query.Traits().OnlyLooksUp || !n.Query.Traits().OnlyLooksUp {
+		return false
+	}
+	canBeReplayed := func(spout *part) bool { return spout.Builtin && spout.Offsets }
+	return !slices.ContainsFunc(sourcesOf(d.version, n.ID), func(id string) bool { return !canBeReplayed(find(d.fresh, id)) })
 }
 
 // rebuildChoice returns the flag that rebuilds a component, sink or view.

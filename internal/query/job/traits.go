@@ -21,6 +21,8 @@ type Traits struct {
 	Delays   bool     // rows wait for the watermark, or for later rows
 	// TimedByInput says that other rows decide at which watermark a result is emitted.
 	TimedByInput bool
+	// OnlyLooksUp says that its whole state is the current rows of tables that it looks up.
+	OnlyLooksUp bool
 	// Views has the names of the views that it reads, in lower case. It computes their rows itself.
 	Views []string
 	// Inputs has an element for each table that it reads.
@@ -97,11 +99,27 @@ func traitsOf(statements []string, number int) (t Traits) {
 		}
 	}
 	t.add(stage.Root)
+	t.OnlyLooksUp = !t.Updating && onlyLooksUp(stage.Root, t.Inputs, false)
 	if t.Volatile == nil && (p.Ticks || p.UsesClock) {
 		t.Volatile = []string{"reads the processing time, which is that of the rebuild for all history"}
 	}
 	t.Volatile = slices.Compact(slices.Sorted(slices.Values(t.Volatile)))
 	return t
+}
+
+// onlyLooksUp reports whether a node and those before it store nothing but inputs that are whole tables. isLookedUp says that a lookup stores its rows.
+func onlyLooksUp(n *operator.Node, inputs []InputTraits, isLookedUp bool) bool {
+	lookup, isLookup := n.Operator.(*operator.Lookup)
+	_, isUpserts := n.Operator.(*operator.Upserts)
+	switch {
+	case isLookup && !lookup.Versioned && !isLookedUp:
+		return onlyLooksUp(n.Inputs[0], inputs, false) && onlyLooksUp(n.Inputs[1], inputs, true)
+	case n.Kind().Stateful() && (!isUpserts || !isLookedUp):
+		return false
+	case len(n.Inputs) == 0 && n.Source >= 0:
+		return !isLookedUp || inputs[n.Source].Whole
+	}
+	return !slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return !onlyLooksUp(input, inputs, isLookedUp) })
 }
 
 // add adds the traits of a node and its inputs.
