@@ -25,6 +25,11 @@ func (w *writer) Exists(ctx context.Context, name string) (bool, error) {
 // NewKeySet implements sinkcore.Database.
 func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.KeySet, error) {
 	s := keySet{w, t.Details.(*sinkTable), t.Key}
+	// Nothing may be deleted from a table that would refuse the new rows.
+	upsert := fmt.Sprintf("EXPLAIN INSERT INTO %s DEFAULT VALUES ON CONFLICT (%s) DO NOTHING", s.table.quoted, quoteAll(s.key...))
+	if err := exec(ctx, w.conn, upsert); err != nil {
+		return nil, advise(err)
+	}
 	err := exec(ctx, w.conn, fmt.Sprintf(`BEGIN; SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = '60s';
 		CREATE TEMPORARY TABLE gstorm_keys ON COMMIT DROP AS SELECT %s FROM %s WITH NO DATA`, quoteAll(s.key...), s.table.quoted))
 	if err != nil {

@@ -85,3 +85,16 @@ func TestATimeInAKeyHasOneSpellingOrItsOwnDate(t *testing.T) {
 		}
 	}
 }
+
+func TestPruneDeletesNothingFromATableWithAnotherKey(t *testing.T) {
+	conn, s := server(t)
+	sinktest.PruneWithAnotherKey(t, func(statement string) (values []string) {
+		for _, row := range run(t, conn, statement) {
+			values = append(values, string(row[0]))
+		}
+		return values
+	}, func(options map[string]any) gstorm.Bolt {
+		options["url"] = at(s.Address)
+		return connectortest.NewBolt(t, boltDefinition(), options)
+	})
+}

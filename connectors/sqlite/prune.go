@@ -27,6 +27,12 @@ func (w *writer) Exists(ctx context.Context, name string) (exists bool, err erro
 
 // NewKeySet implements sinkcore.Database.
 func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.KeySet, error) {
+	// Nothing may be deleted from a table that would refuse the new rows.
+	nulls := strings.Repeat(", NULL", len(t.Key))[len(", "):]
+	upsert := fmt.Sprintf("EXPLAIN INSERT INTO %s (%s) VALUES (%s)", broker.Quote("", t.ID), broker.Quote(", ", t.Key...), nulls)
+	if _, err := w.db.ExecContext(ctx, upsert+broker.OnConflict(t.Key, t.Key)); err != nil {
+		return nil, explain(err)
+	}
 	_, err := w.db.ExecContext(ctx, fmt.Sprintf("CREATE TEMP TABLE gstorm_keys AS SELECT %s FROM %s LIMIT 0", broker.Quote(", ", t.Key...), broker.Quote("", t.ID)))
 	return keySet{w, t}, explain(err)
 }

@@ -53,3 +53,14 @@ func TestADeclaredScaleIsNoQuotient(t *testing.T) {
 		t.Errorf("%#v, %v", got, err)
 	}
 }
+
+func TestPruneDeletesNothingFromATableWithAnotherKey(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "a.db")
+	if err := os.WriteFile(path, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sinktest.PruneWithAnotherKey(t, func(statement string) []string { return read(t, path, statement) }, func(options map[string]any) gstorm.Bolt {
+		options["path"] = path
+		return connectortest.NewBolt(t, Definitions()[0], options)
+	})
+}

@@ -69,3 +69,15 @@ func Prune(t *testing.T, query func(statement string) []string, bolt func(option
 		t.Errorf("a sink that appends has the key %q", key)
 	}
 }
+
+// PruneWithAnotherKey checks that a sink deletes no row of a table that would refuse its upserts. The arguments are those of Prune.
+func PruneWithAnotherKey(t *testing.T, query func(statement string) []string, bolt func(options map[string]any) gstorm.Bolt) {
+	t.Helper()
+	query("CREATE TABLE narrow (id int PRIMARY KEY, k int)")
+	query("INSERT INTO narrow VALUES (1, 1)")
+	pruner := bolt(map[string]any{"table": "narrow", "upsert": []string{"id", "k"}}).(history.Pruner)
+	_, err := pruner.Prune(t.Context(), &gstorm.TaskContext{Logger: slog.New(slog.DiscardHandler)}, func(func(*gstorm.Tuple, error) bool) {})
+	if rows := query("SELECT id FROM narrow"); err == nil || len(rows) != 1 {
+		t.Errorf("the table has the rows %v after the error %v, want its row and an error", rows, err)
+	}
+}
