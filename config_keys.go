@@ -157,6 +157,8 @@ const (
 	Windows = "gstorm.window"
 	// CallSteps says which steps of a flow a function of SQL runs. It is a JSON text, which spec/flows.md describes. gstorm sets it.
 	CallSteps = "gstorm.call.steps"
+	// CallCode has the digests of the code that a function of SQL runs for a flow over tables. gstorm sets it.
+	CallCode = "gstorm.call.code"
 	// ToldTime says that a bolt in Go implements TimeBolt. The built-in windows set it.
 	ToldTime = "gstorm.time.told"
 	// Lookups says how the built-in bolt sql uses each of its inputs: as a stream, or as a table of lookups. The bolt sets it.

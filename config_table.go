@@ -48,6 +48,8 @@ var keySections = []keySection{
 			meaning: "the call and the columns that a function of SQL gets, for its dead letters; its query sets it"},
 		{name: CallSteps, takes: name, unset: "none",
 			meaning: "the steps of a flow over a table that a function of SQL runs; gstorm sets it"},
+		{name: CallCode, takes: texts, unset: "none",
+			meaning: "digests of the code that a function runs over a table, by which an edit is noticed; gstorm sets it"},
 		{name: OrderKey, takes: texts, unset: "none",
 			meaning: "columns by which a function of SQL or a step keeps its results in order; gstorm sets it"},
 		{name: StreamKind, takes: name, unset: "events",

@@ -80,8 +80,9 @@ class Builder {
   sqlFlow(text, names = {}) {
     const { Flow } = require('./flow');
     const flows = Object.keys(names).filter((name) => names[name] instanceof Flow);
-    this.sql(text, Object.fromEntries(Object.entries(names).filter(([name]) => !flows.includes(name))));
-    return this.#begin({ op: 'sql', options: { text, names: flows } }, flows.map((name) => names[name]));
+    const functions = Object.fromEntries(Object.entries(names).filter(([name]) => !flows.includes(name)));
+    this.sql(text, functions);
+    return this.#begin({ op: 'sql', options: { text, names: flows }, functions: Object.values(functions) }, flows.map((name) => names[name]));
   }
 
   /**

@@ -81,9 +81,10 @@ func (m *matching) pairFlowQueries() {
 		}
 	}
 	isQuery := func(d *part) bool { return d.Kind == queryKind && !d.Unused && d.ID == lastStage(d.ID) }
+	unedited := m.uneditedQueries(func(d *part) bool { return isQuery(d) && code[d] == nil })
 	stage := func(tests ...test) {
 		m.unique(isQuery, func(o, n *part) bool {
-			hasSteps := code[o] != nil || code[n] != nil
+			hasSteps := (code[o] != nil || code[n] != nil) && !unedited[o] && !unedited[n]
 			return isQuery(n) && hasSteps && !slices.ContainsFunc(tests, func(passes test) bool { return !passes(o, n) })
 		})
 	}
@@ -91,10 +92,10 @@ func (m *matching) pairFlowQueries() {
 	sameSink := func(o, n *part) bool { return overlap(o.Downstream, n.Downstream) }
 	sameCode := func(o, n *part) bool { return slices.Equal(code[o], code[n]) }
 	knowsCode := func(o, _ *part) bool { return !slices.Contains(code[o], "") }
+	stage(sameID, sameName)
 	stage(sameSink, sameID, sameCode)
 	stage(sameSink, sameCode)
 	stage(sameSink)
-	stage(sameID, sameName)
 	stage(sameCode, knowsCode, m.sameMeaning)
 	stage(sameID, func(o, n *part) bool { return sameSink(o, n) || openEnded(o, n) })
 
@@ -108,6 +109,19 @@ func (m *matching) pairFlowQueries() {
 	for _, n := range m.fresh {
 		m.settled[n] = code[find(m.fresh, lastStage(n.ID))] != nil && m.former[n] == nil
 	}
+}
+
+// uneditedQueries returns the queries of both versions that the other one has too, with the same result and sink.
+func (m *matching) uneditedQueries(among func(*part) bool) map[*part]bool {
+	found := map[*part]bool{}
+	for _, o := range m.stored {
+		for _, n := range m.fresh {
+			if among(o) && among(n) && overlap(o.Downstream, n.Downstream) && m.sameResult(o, n) {
+				found[o], found[n] = true, true
+			}
+		}
+	}
+	return found
 }
 
 // pairStage pairs a stage or function with that of the same number in the successor of its query, which may be nil.

@@ -62,6 +62,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 		d.warnOfFormerRows(o)
 		d.noteRereads(o)
 		d.warnOfSkippedSteps(o)
+		d.refuseRivalChanges(o)
 	}
 	d.addNew()
 	d.Warnings = append(d.Warnings, twins(fresh)...)

@@ -145,16 +145,8 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 		d.Label = cmp.Or(strings.Join(names, ", "), stepOf(d))
 	}
 	d.KeyTypes, d.Filters = keyTypes(c, d.Key), countFilters(c.Fused)
-	d.Code = codeOf(c)
+	d.Code, _, _ = c.Component.Config.Strings(gstorm.CallCode) // gstorm has written it
 	return d
-}
-
-func codeOf(c *plan.Component) []string {
-	var call struct{ Code []string }
-	if text, runsSteps := c.Component.Config[gstorm.CallSteps].(string); runsSteps {
-		_ = json.Unmarshal([]byte(text), &call) // gstorm has written it
-	}
-	return call.Code
 }
 
 func countFilters(steps []gstorm.Step) *int {

@@ -122,7 +122,7 @@ func (r *rebuilding) warnOfEarlierChanges() {
 		if n == nil || n.of == nil || row.Plan != IsNew || !emitsChanges(n) || len(r.inv.storedParts(r.parts)) == 0 {
 			continue
 		}
-		if !slices.ContainsFunc(sourcesOf(r.version, n.ID), func(spout string) bool { return r.part(spout).of.CapturedTables() != nil }) {
+		if !r.isCaptured(n.ID) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s is new, and can emit the changes of earlier runs too: filter them by a time in the row", n.ID))
 		}
 	}

@@ -131,7 +131,7 @@ func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference
 		d.refuse(from, s, "%s: %s. Add %s: it then loads its lookup tables again, and continues with the next event", o.ID, differs.what, flag(Reset, o.ID))
 		return
 	}
-	last, name, target := find(d.fresh, lastStage(n.ID)), resultName(n.ID), "the sink"
+	last, name := find(d.fresh, lastStage(n.ID)), resultName(n.ID)
 	if n.Kind == viewKind {
 		last = queryOf(d.fresh, n)
 	}
@@ -141,22 +141,50 @@ func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference
 		name = n.ID
 	}
 	rebuilds, resets := "the rows in the sink stay, and new ones follow", "the rows in the sink stay, and new ones lack the input so far"
+	keeps := "the edit only applies from now on, so the sink mixes both versions if their results differ"
 	switch {
 	case last == nil:
 	case viewOf(d.fresh, last) != nil:
-		target, rebuilds, resets = "the view", "the view is corrected", "the view loses its rows"
+		rebuilds, resets, keeps = "the view is corrected", "the view loses its rows", strings.Replace(keeps, "the sink", "the view", 1)
 	case emitsChanges(last):
-		rebuilds = "it emits no changes of that history, so let the former version catch up first"
-		resets = "it takes the next change of each row for an insert"
+		rebuilds, resets = "it emits no changes of that history, so those of a database since the former version has stopped are lost", ""
+		keeps = "no change is lost, but the next change of each row has the former version's row as old, with null for a new field"
 	case last.Query != nil && last.Query.Plan.Updating:
 		rebuilds, resets = "the sink is corrected", "the sink's totals are overwritten by those of new input, and its other rows stay"
 	}
 	choices := []string{rebuildChoice(name) + " computes it again from the history of its sources: " + rebuilds}
 	if differs.readable {
-		choices = append(choices, fmt.Sprintf("%s keeps the stored values: the edit only applies from now on, so %s mixes both versions if their results differ", flag(Rename, o.ID+"="+n.ID), target))
+		choices = append(choices, flag(Rename, o.ID+"="+n.ID)+" keeps the stored values: "+keeps)
 	}
-	choices = append(choices, flag(Reset, o.ID)+" starts it empty: "+resets)
+	if resets != "" {
+		choices = append(choices, flag(Reset, o.ID)+" starts it empty: "+resets)
+	}
 	d.refuse(from, s, "%s: %s. Add one of these flags:\n    %s", o.ID, differs.what, strings.Join(choices, "\n    "))
+}
+
+// refuseRivalChanges refuses a stored step changes that two steps of the new version could continue. The one that starts empty skips or
+// repeats events, so position must not decide.
+func (d *deciding) refuseRivalChanges(o *part) {
+	n := d.next[o]
+	if n == nil || n.Kind != queryKind || !emitsChanges(n) || d.forced[o] || sameName(o, n) {
+		return
+	}
+	for _, rival := range d.fresh {
+		isNewChanges := d.former[rival] == nil && rival.Kind == queryKind && emitsChanges(rival)
+		if isNewChanges && overlap(o.Downstream, rival.Downstream) && d.sameResult(o, rival) && d.haveSameCode(n, rival) {
+			d.fail("the stored %s may be the changes at %s or those at %s: add %s if the former is the older one, otherwise %s. "+
+				"Flows that share one step changes need no flag", o.ID, n.of.At, rival.of.At, flag(Rename, o.ID+"="+n.ID), flag(Rename, o.ID+"="+rival.ID))
+		}
+	}
+}
+
+// haveSameCode reports whether the functions of two queries of the new version have the same digests.
+func (d *deciding) haveSameCode(a, b *part) bool {
+	code := map[string][]string{}
+	for _, function := range d.fresh {
+		code[lastStage(function.ID)] = append(code[lastStage(function.ID)], function.Code...)
+	}
+	return slices.Equal(code[a.ID], code[b.ID])
 }
 
 // onlyStoresLookupTables reports whether a reset of a query loses nothing, because all its state is loaded again from its sources.

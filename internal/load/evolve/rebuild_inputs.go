@@ -78,6 +78,20 @@ func (r *rebuilding) upserts(e plan.Edge) bool {
 	return !slices.ContainsFunc(r.edgesFrom(e.To), func(next plan.Edge) bool { return !r.upserts(next) })
 }
 
+// needsCut reports whether the tuples of an edge after the cut have to stay apart from its history, because a step changes emits only those.
+// The snapshot of a database has no cut.
+func (r *rebuilding) needsCut(e plan.Edge) bool {
+	continuesChanges := func(id string) bool {
+		return emitsChanges(r.part(id)) && r.former(id) != nil && slices.Contains(r.upstream(id), e.To)
+	}
+	return !r.isCaptured(e.From) && slices.ContainsFunc(r.members(), continuesChanges)
+}
+
+// isCaptured reports whether a spout before a component reads the changes of a database.
+func (r *rebuilding) isCaptured(id string) bool {
+	return slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool { return r.part(spout).of.CapturedTables() != nil })
+}
+
 // addEntries adds the edges into a bolt of the branch whose live tuples have to wait.
 func (r *rebuilding) addEntries(id string) {
 	for _, e := range r.version.EdgesInto(id) {
@@ -85,7 +99,7 @@ func (r *rebuilding) addEntries(id string) {
 			continue
 		}
 		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e), Untimed: !r.hasEventTime(e.From)}
-		entry.Table = entry.Replayed && r.upserts(e)
+		entry.Table = entry.Replayed && r.upserts(e) && !r.needsCut(e)
 		r.spec.Entries = append(r.spec.Entries, entry)
 		r.checkRelay(e)
 		if entry.Replayed {
@@ -148,7 +162,11 @@ func (r *rebuilding) check(id string) {
 	if n.of.FeedsBack() || n.of.ReadsStateOf() != "" || n.Kind == sinkKind {
 		r.refuse("the history would pass through %s, which is in a cycle, reads another bolt's state or is a sink: use --reset-state", id)
 	}
-	if !r.branch[id] && !slices.Contains(r.spec.Copies, id) {
+	isRebuilt := r.branch[id] || slices.Contains(r.spec.Copies, id)
+	if emitsChanges(n) && r.isCaptured(id) && (isRebuilt || r.former(id) != nil) {
+		r.doubt("%s is computed from a new snapshot, so it emits none of the changes that the job has not read yet", id)
+	}
+	if !isRebuilt {
 		return
 	}
 	for _, spout := range sourcesOf(r.version, id) {
@@ -158,9 +176,6 @@ func (r *rebuilding) check(id string) {
 	}
 	for _, reason := range r.traitsOf(id).Volatile {
 		r.doubt("%s %s", id, reason)
-	}
-	if emitsChanges(n) && slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool { return r.part(spout).of.CapturedTables() != nil }) {
-		r.doubt("%s is computed from a new snapshot, so it emits none of the changes that the job has not read yet", id)
 	}
 	looksUp := n.Kind == "join" && len(r.version.AwaitedTables(id)) > 0
 	switch {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strconv"
@@ -26,7 +27,6 @@ type callPlan struct {
 	Steps     []plannedStep `json:"steps"`
 	Arguments gstorm.Fields `json:"arguments"`
 	Results   []int         `json:"results"` // the places of the made fields among those of the last step
-	Code      []string      `json:"code"`    // gstorm.Step.Code of each step, for package evolve
 
 	Untyped map[string]int `json:"untyped,omitempty"` // by made field without a type, its place in a result
 }
@@ -98,11 +98,12 @@ func (c *script) call(last int) *relation {
 		columns, arguments = append(columns, column{Field: field}), append(arguments, argument)
 	}
 	p := callPlan{Last: s.Key, Arguments: in.fields(), Results: []int{}, Untyped: map[string]int{}}
+	var code []string
 	for _, step := range chain {
 		var types gstorm.Types
 		columns, types = after(step, columns)
 		p.Steps = append(p.Steps, plannedStep{step.Key, step.Source, namesOf(columns), typed.Trees(types)})
-		p.Code = append(p.Code, step.Code)
+		code = append(code, codeOf(step))
 		if step.ReadsClock && in.updating {
 			c.warn(step, "%s reads the clock, but is only called when a row changes, so its results do not follow the time: for a deadline or an age, use sql with now() or current_date", step.Op)
 		}
@@ -123,7 +124,7 @@ func (c *script) call(last int) *relation {
 		}
 	}
 	text, _ := json.Marshal(p) // it has only strings and numbers
-	c.functions[function] = s.Config.Merge(gstorm.Config{gstorm.CallSteps: string(text)})
+	c.functions[function] = s.Config.Merge(gstorm.Config{gstorm.CallSteps: string(text), gstorm.CallCode: code})
 	c.env.Functions = append(c.env.Functions, function)
 	c.generate(chain[0], "CREATE FUNCTION %s AS '%s'%s", syntax.Quote(function), function, keyOption(in))
 	r := c.view(s, "SELECT %s FROM (SELECT *, %s(%s) AS %s FROM %s)%s WHERE %s IS NOT NULL",
@@ -134,6 +135,14 @@ func (c *script) call(last int) *relation {
 	r = withKeyOf(in, r)
 	r.trustsKey = r.trustsKey || slices.ContainsFunc(columns, func(c column) bool { return c.isMade && slices.Contains(r.key, c.Name) })
 	return r
+}
+
+// codeOf returns the element of gstorm.CallCode for a step. Its types count, because its results are stored as these have rounded them.
+func codeOf(step *gstorm.TableStep) string {
+	if step.Code == "" || len(step.Types) == 0 {
+		return step.Code
+	}
+	return fmt.Sprintf("%s-%x", step.Code, crc32.ChecksumIEEE(fmt.Append(nil, step.Types)))
 }
 
 // keyOption returns the clause that names the arguments of a function which identify a row. The planner knows fewer keys of joins.

@@ -225,7 +225,12 @@ func (c *script) top(s *gstorm.TableStep, in *relation) *relation {
 
 // alias declares the names by which a step sql reads its flows, and makes its functions known.
 func (c *script) alias(s *gstorm.TableStep) {
-	c.env.Functions = append(c.env.Functions, plan.Names(s.Options["functions"])...)
+	for _, function := range plan.Names(s.Options["functions"]) {
+		c.env.Functions = append(c.env.Functions, function)
+		if s.Code != "" {
+			c.functions[function] = gstorm.Config{gstorm.CallCode: []string{s.Code}}
+		}
+	}
 	for i, name := range plan.Names(s.Options["names"]) {
 		in := c.relation(s.From[i])
 		if in.name == syntax.Quote(name) || c.aliases[name] == in.name {

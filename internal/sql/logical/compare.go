@@ -139,7 +139,7 @@ func (c *comparing) node(o, n *Node, last bool) {
 	moves = moves || !slices.Equal(o.Unhashed, n.Unhashed) || o.Spread != n.Spread
 	moves = moves || o.OrderedBy != "" && o.OrderedBy != n.OrderedBy
 	for i := range min(len(o.Rows), len(n.Rows)) {
-		layout.Rows[i] = c.rows(o, n, i)
+		layout.Rows[i] = c.rows(o, n, i, last)
 		moves = moves || !slices.Equal(ids(o.Rows[i]), ids(n.Rows[i]))
 	}
 	if n.Stage == c.fresh.Root.Stage {
@@ -169,7 +169,7 @@ func (c *comparing) storage(o, n *Node, last bool) {
 	}
 }
 
-func (c *comparing) rows(o, n *Node, input int) []int {
+func (c *comparing) rows(o, n *Node, input int, last bool) []int {
 	from := places(o.Rows[input], n.Rows[input])
 	for i, column := range n.Rows[input] {
 		switch {
@@ -177,7 +177,8 @@ func (c *comparing) rows(o, n *Node, input int) []int {
 		case slices.ContainsFunc(o.Rows[input], func(e Expr) bool { return e.Text == column.Text }):
 			c.refuse(fmt.Sprintf("the %s has stored the column %s with another type or definition", n.Kind, column.Text))
 		default:
-			c.refuse(fmt.Sprintf("the %s has not stored the column %s", n.Kind, column.Text))
+			mayBeNull := last && n.Kind == Changes // no other state has to match its retractions
+			c.change(fmt.Sprintf("the %s has not stored the column %s", n.Kind, column.Text), mayBeNull)
 		}
 	}
 	return from

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/observe/probe"
@@ -114,6 +115,9 @@ func (n *Node) release(compute func() []Change) (changes []Change) {
 	return changes
 }
 
+// FailureColumn names the column in which an Analytic has the error of a row. It is null in a healthy query.
+const FailureColumn = "error of the row"
+
 // Operators implements probe.Inspected for a flow after Observe.
 func (f *Flow) Operators() []stats.Operator {
 	all := make([]stats.Operator, len(f.nodes))
@@ -126,6 +130,7 @@ func (f *Flow) Operators() []stats.Operator {
 		} else if sessions, is := n.Operator.(*Sessions); is && sessions.Into != nil { // it hands accumulators over, and no values
 			all[i].Null = nil
 		}
+		all[i].Null = slices.DeleteFunc(all[i].Null, func(name string) bool { return name == FailureColumn })
 	}
 	return all
 }

@@ -90,7 +90,7 @@ func (w *partitions) finish(what string) *relation {
 	if len(w.order) > 0 {
 		about += " by " + nameColumns(w.order)
 	}
-	next, failure := r.then(step, "%s: %s", about, nameColumns(w.results)), w.newColumn(w.at, "error", value.Text.Type(), nil)
+	next, failure := r.then(step, "%s: %s", about, nameColumns(w.results)), w.newColumn(w.at, operator.FailureColumn, value.Text.Type(), nil)
 	noteClause(next.node, "ORDER BY", ordering(w.references(w.order), w.directions)...)
 	noteClause(next.node, "the list of window functions", fact("list", nameColumns(w.results), w.references(w.results)...))
 	next.layout = append(append(next.layout, w.results...), failure)

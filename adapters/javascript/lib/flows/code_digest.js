@@ -18,11 +18,19 @@ const BINDING = /\bfor \((?:const|let) (.+?) of .+|^(?:export )?const \{([^}]+)\
 /** Matches a last argument that is a name or a call, such as a factory of functions. */
 const LAST_ARGUMENT = /[(,]\s*(\w+(?:\([^()]*\))?)\s*\)/g;
 
-const JSON_IMPORT = /^import (\w+) from ['"](\.[^'"]+\.json)['"]/gm;
+/** Matches a statement at the top level that fills an object. */
+const MUTATION = /^(?<text>(?:for \(.*\)\s*\{?\s*)?(?<name>\w+)(?:\.(?:set|add|push)\(|(?:\.\w+|\[.*\]) = ).*)/gm;
+
+/** Matches the import of a whole file, or of its default export. */
+const WHOLE_IMPORT = /^(?:import (?:\* as )?|const )(\w+)(?:(?:, \{[^}]*\})? from | = (?:require|await import)\()['"](\.[^'"]+)/gm;
+
+/** Matches a name that an import or export replaces. */
+const ALIAS = /[{,]\s*(?<text>\w+) as (?<name>\w+)(?=[^{}]*\} from )/g;
+
 const READ_FILE = /\b(?:readFileSync|require)\((?:new URL\()?['"]([^'"]+\.(?:json|ya?ml|csv))['"]/g;
 const VARIABLE = /\b[A-Z][A-Z\d_]+\b/g;
 const LOCAL_TIME = /\.(?:toLocale\w*|toDateString|getFullYear|getMonth|getDate|getDay|getHours)\(/;
-const RELATIVE_IMPORT = /(?:from |require\()['"](\.\.?\/[^'"]+)/g;
+const RELATIVE_IMPORT = /(?:from |require\(|import\()['"](\.\.?\/[^'"]+)/g;
 const CLOCK = /\bDate\.now\(|\bnew Date\(\)/;
 
 /** @type {Map<string, Record<string, string>[]>} */
@@ -43,21 +51,44 @@ function read(file) {
 }
 
 /**
- * Returns the name and the text of the declarations in a file, and in those of the project that it imports.
+ * Returns the path of the file that another one imports.
+ * @param {string} file
+ * @param {string} name
+ */
+function imported(file, name) {
+  const written = path.resolve(path.dirname(file), name);
+  return [written, written.replace(/(\.js)?$/, '.ts'), `${written}.js`, `${written}/index.ts`, `${written}/index.js`].find(read) ?? written;
+}
+
+/**
+ * Returns the name and the text of the declarations in a file, and in those of the project that it imports, directly or not.
  * @param {string} file
  */
 function declarationsFor(file) {
   if (!declarations.has(file)) {
-    const own = read(file);
-    const imported = [...own.matchAll(RELATIVE_IMPORT)].map(([, name]) => path.resolve(path.dirname(file), name));
-    const texts = [own, ...imported.map((name) => read(name) || read(name.replace(/(\.js)?$/, '.ts')) || read(`${name}.js`))];
-    const written = texts.flatMap((text) => [...text.matchAll(LITERAL), ...text.matchAll(DECLARATION)].map((match) => match.groups ?? {}));
-    const data = [...own.matchAll(JSON_IMPORT)].map(([, name, from]) => ({ name, text: read(path.resolve(path.dirname(file), from)) }));
-    const bindings = texts.flatMap((text) => [...text.matchAll(BINDING)]);
-    const bound = bindings.flatMap(([text, looped, named]) => ((looped ?? named).match(/\w+/g) ?? []).map((name) => ({ name, text })));
-    declarations.set(file, [...written, ...data, ...bound]);
+    const files = new Set([file]);
+    for (const each of files) for (const [, name] of read(each).matchAll(RELATIVE_IMPORT)) files.add(imported(each, name));
+    declarations.set(file, [...files].flatMap(declarationsIn));
   }
   return declarations.get(file) ?? [];
+}
+
+/** @param {string} file */
+function declarationsIn(file) {
+  const own = read(file);
+  const written = [LITERAL, DECLARATION, MUTATION, ALIAS].flatMap((form) => [...own.matchAll(form)].map((match) => match.groups ?? {}));
+  const whole = [...own.matchAll(WHOLE_IMPORT)].map(([, name, from]) => ({ name, text: read(imported(file, from)) }));
+  const bindings = [...own.matchAll(BINDING)];
+  const bound = bindings.flatMap(([text, looped, named]) => ((looped ?? named).match(/\w+/g) ?? []).map((name) => ({ name, text })));
+  return [...written, ...whole, ...bound];
+}
+
+/**
+ * Returns source text without the differences that a formatter makes.
+ * @param {string} text
+ */
+function unformatted(text) {
+  return text.replace(/\s/g, '').replace(/"/g, "'").replace(/[,;](?=[)\]}])/g, '');
 }
 
 /**
@@ -80,7 +111,7 @@ function describeCode(call, { file, line = 1 } = {}) {
   if (LOCAL_TIME.test(code)) variables.push(String([0, 6].map((month) => new Date(2020, month).getTimezoneOffset())));
   if (code.includes('process.argv')) variables.push(...process.argv.slice(2));
   let hash = 0;
-  for (const character of [code, ...files, ...variables].join().replace(/\s/g, '')) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;
+  for (const character of unformatted([code, ...files, ...variables].join())) hash = (Math.imul(hash, 31) + character.charCodeAt(0)) >>> 0;
   const functions = [...texts].filter((text) => /=>|\breturn\b/.test(text)); // a constant reads the clock only once
   return { code: hash.toString(16), reads_clock: functions.some((text) => CLOCK.test(text)) || undefined };
 }

@@ -16,6 +16,7 @@ const wire = require('../protocol/wire_values');
  * @property {Record<string, unknown>} [options] the other arguments
  * @property {Definition} [definition] the component of stream and to
  * @property {(...args: any[]) => unknown} [call] the user's function
+ * @property {Function[]} [functions] those that sqlFlow was given
  * @property {import('../index').VersionOptions} [versions] the options of its state, if it has one
  */
 /**
@@ -59,7 +60,7 @@ class Steps {
 
   /** Returns the steps as the topology description has them. */
   toJSON() {
-    return this.#steps.map(({ op, from, names, types, options = {}, definition, key, at, call }) => ({
+    return this.#steps.map(({ op, from, names, types, options = {}, definition, key, at, call, functions }) => ({
       op,
       from: from.map((step) => this.#steps.indexOf(step)),
       fields: names.map(String),
@@ -68,6 +69,7 @@ class Steps {
       component: definition?.id,
       key,
       ...(call && describeCode(call, at)),
+      ...(functions?.length && { code: functions.map((each) => describeCode(each, at).code).join('') }),
       at,
     }));
   }

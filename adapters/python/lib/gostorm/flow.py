@@ -285,8 +285,10 @@ def begin_table(source: type[Component] | Spec | Flow, key: str | list[str]) -> 
     return flow._after("table", [key] if isinstance(key, str) else key, declares=flow is not source)
 
 
-def begin_query(text: str, flows: dict[str, Flow]) -> Flow:
-    return Flow(Step("sql", [flow._step for flow in flows.values()], options={"text": text, "names": list(flows)}))
+def begin_query(text: str, flows: dict[str, Flow], functions: list[Any]) -> Flow:
+    step = Step("sql", [flow._step for flow in flows.values()], options={"text": text, "names": list(flows)})
+    step.functions = functions
+    return Flow(step)
 
 
 def spec_of(component: Any) -> Spec:

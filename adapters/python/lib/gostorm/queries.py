@@ -30,7 +30,7 @@ def sql(text: str, /, **names: Callable[..., Any] | Flow) -> Flow:
             raise TypeError(f"{name} has to be a function, and the same one in all calls of sql.  Given: {function!r}")
     query(text)
     _waiting[-1]["functions"] = list(callables)
-    return begin_query(text, {name: given for name, given in names.items() if isinstance(given, Flow)})
+    return begin_query(text, {name: given for name, given in names.items() if isinstance(given, Flow)}, list(callables.values()))
 
 
 def query(text: str) -> None:

@@ -109,7 +109,9 @@ module Gstorm
         functions.each { |name, function| SqlFunctions.add(name, function) }
         query(text)
         queries.last["functions"] = functions.keys.map(&:to_s)
-        Flow.new(self, steps.add(:sql, flows.values.map { |flow| Flow.step_of(flow) }, [], { text: text.to_str, names: flows.keys }))
+        step = steps.add(:sql, flows.values.map { |flow| Flow.step_of(flow) }, [], { text: text.to_str, names: flows.keys })
+        step.functions = functions.values
+        Flow.new(self, step)
       end
 
       # Sets the topology's name and configuration. The block gets the environment, :local or :cluster. It is evaluated

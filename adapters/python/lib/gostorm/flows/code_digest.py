@@ -36,6 +36,11 @@ def described_code(function: Any) -> dict[str, Any]:
     return {"code": f"{digest:x}", "reads_clock": bool(CLOCK.search(text)) or None}
 
 
+def described_functions(functions: list[Any]) -> dict[str, Any]:
+    """Returns the key code of a step with several functions."""
+    return {"code": "".join(described_code(function).get("code", "") for function in functions) or None}
+
+
 def _source(function: FunctionType) -> str:
     """Returns a function's text. A lambda has all of its lines from the first lambda on."""
     code = function.__code__

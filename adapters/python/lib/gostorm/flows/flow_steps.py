@@ -44,6 +44,7 @@ class Step:
         self.annotated_types: dict[str, Any] = {}  # of the other fields, by its function's return annotation
         self.reads: dict[str, Any] = {}  # the types that its function's parameters ask for
         self.planned_types: dict[str, Any] = {}  # types and annotated_types, as gstorm tells them to the task
+        self.functions: list[Any] = []  # those that sql was given
         self._warnings: set[str] = set()  # those that were logged
         waiting.append(self)
 
@@ -100,7 +101,7 @@ class Step:
 
 def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
     """Returns steps in the form of the topology description. env selects a parallelism. Raises ProblemsError."""
-    from gostorm.flows.code_digest import described_code
+    from gostorm.flows.code_digest import described_code, described_functions
 
     places = {step: place for place, step in enumerate(steps)}
     layers = list(dict.fromkeys(step.owner for step in steps))
@@ -116,7 +117,8 @@ def described(steps: list[Step], env: str) -> list[dict[str, Any]]:
             "fields": list(map(str, step.names)), "options": convert(options, f"the options of {step.kind}"),
             "component": spec and spec.name, "key": step.key, "layer": layers.index(step.owner),
             "types": type_texts({**step.annotated_types, **step.types}), "reads": type_texts(step.reads),
-            **described_code(step.function), "takes": step.takes(), "at": step.at and step.at.to_dict(),
+            **(described_code(step.function) or described_functions(step.functions)),
+            "takes": step.takes(), "at": step.at and step.at.to_dict(),
         }
         found.append({key: value for key, value in written.items() if value is not None})
     return found

@@ -8,17 +8,28 @@ module Gstorm
     # Matches at each line that defines a method, module, class or constant. Its text has the following lines that are indented more.
     DEFINITION = /^(?=(([ \t]*)(?:def (?:self\.)?(\w+)|(?:module|class) (?:\w+::)*(\w+)|([A-Z]\w*) = ).*(?:\n\2[ \t].*|\n(?=\r?\n)|\n\r)*))/
 
+    INSTALLED = %r{(\A|/)(vendor|gems|ruby|\.[^/]+)/}
+    LIBRARY = File.join(File.dirname(__FILE__, 3), "")
+
     # Returns the keys code and reads_clock of a step; none if the text is not known. Whitespace and lines with only a comment do not count.
     def self.of(block, negated)
       path, = block&.source_location
       own = own_text(block) or return {}
       require "zlib"
       text = with_definitions(own, path).lines.grep_v(/\A\s*#/).join
-      parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values_in(text, block).select { |value| plain?(value) }.map(&:inspect)]
+      values = values_in(text, block)
+      values += settings_in(text, block, values.grep(Module))
+      parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values.select { |value| plain?(value) }.map(&:inspect)]
       parts += text.scan(/\b[A-Z][A-Z\d_]+\b/).map { |name| ENV.fetch(name, "") } if text.match?(/\bENV\b/)
       parts += [1, 7].map { |month| Time.local(2020, month).utc_offset.to_s } if text.match?(/\.(getlocal|localtime)\b/)
       reads_clock = CLOCK.match?(with_definitions(own, path, only: /\A\s*def /))
       { "code" => parts.reduce(0) { |crc, part| Zlib.crc32(part, crc) }.to_s(16), "reads_clock" => reads_clock || nil }
+    end
+
+    # Returns the key code of a step with several functions.
+    def self.of_all(functions)
+      digests = functions.select { |function| function.respond_to?(:to_proc) }.map { |function| of(function.to_proc, nil)["code"] }
+      digests.any? ? { "code" => digests.join } : {}
     end
 
     # Returns the text of a block, the first line of a method that is passed as one, or the name of a Symbol. nil: it is not known.
@@ -37,7 +48,7 @@ module Gstorm
       lines.grep_v(/\A\s*#/).join
     end
 
-    # Returns a text with the definitions that it names, from a file and those that the file loads by require_relative. only: matches their texts.
+    # Returns a text with the definitions that it names, from the files of files_of. only: matches their texts.
     def self.with_definitions(text, path, only: //)
       left = (@definitions ||= {})[path] ||= files_of(path).flat_map { |file| File.binread(file).scan(DEFINITION) }
       left = left.select { |definition, *| only.match?(definition) }
@@ -50,14 +61,34 @@ module Gstorm
       end
     end
 
-    def self.files_of(path, found = [])
-      return found if path.nil? || found.include?(path) || !File.file?(path)
+    # Returns a file, those that it loads by require_relative, and the loaded ones in and below its directory but for installed code.
+    def self.files_of(path)
+      return [] unless path && File.file?(path)
+
+      path = File.realpath(path)
+      directory = File.join(File.dirname(path), "")
+      beside = $LOADED_FEATURES.select { |file| file.start_with?(directory) && file.end_with?(".rb") && !file.delete_prefix(directory).match?(INSTALLED) }
+      [path] | beside.sort.select { |file| File.file?(file) && !file.start_with?(LIBRARY) } | required_by(path)
+    end
+
+    def self.required_by(path, found = [])
+      return found if found.include?(path) || !File.file?(path)
 
       found << path
       File.binread(path).scan(/^require_relative[ (]["']([^"']+?)(?:\.rb)?["']/) do |(name)|
-        files_of(File.expand_path("#{name.force_encoding(path.encoding)}.rb", File.dirname(path)), found)
+        required_by(File.expand_path("#{name.force_encoding(path.encoding)}.rb", File.dirname(path)), found)
       end
       found
+    end
+
+    # Returns the values of the instance variables that a text names, and of those of the modules that it names.
+    def self.settings_in(text, block, modules)
+      names = text.scan(/\w+/)
+      [block.binding.receiver, *modules].flat_map do |owner|
+        owner.instance_variables.select { |name| names.include?(name[1..]) && !name.start_with?("@gstorm") }.map { |name| owner.instance_variable_get(name) }
+      end
+    rescue ArgumentError # a method as a block may have no binding
+      []
     end
 
     # Returns the values of the outer variables and constants in the text of a block. It autoloads none.
@@ -86,6 +117,6 @@ module Gstorm
       else Kernel.instance_method(:class).bind_call(value).name == "Date"
       end
     end
-    private_class_method :own_text, :with_definitions, :files_of, :values_in, :constant, :plain?
+    private_class_method :own_text, :with_definitions, :files_of, :required_by, :settings_in, :values_in, :constant, :plain?
   end
 end

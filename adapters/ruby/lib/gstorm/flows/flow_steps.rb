@@ -10,10 +10,10 @@ module Gstorm
   class FlowSteps
     # One call. from: the steps of the flow that was called and of those in the arguments. definition: the component of stream and to.
     # path: the calls that lead to it. versions: the options of its state. types: see Fields.
-    # negated: whether a filter drops what its block accepts.
+    # negated: whether a filter drops what its block accepts. functions: those that sql was given.
     class Step
       attr_reader :op, :from, :names, :types, :options, :definition, :block, :at, :path
-      attr_accessor :key, :versions, :negated
+      attr_accessor :key, :versions, :negated, :functions
 
       def initialize(op, from, names, options, definition: nil, &block)
         @op = op
@@ -56,7 +56,7 @@ module Gstorm
         options = step.definition&.tasks ? { "fixed_tasks" => true } : step.options
         { "op" => step.op.to_s, "from" => step.from.map { |other| places.fetch(other, -1) }, "fields" => step.names, "options" => options,
           "types" => (step.types unless step.types.empty?), "component" => step.definition&.id, "key" => step.key, "at" => step.at&.to_h,
-          **CodeDigest.of(step.block, step.negated) }.compact
+          **(step.functions ? CodeDigest.of_all(step.functions) : CodeDigest.of(step.block, step.negated)) }.compact
       end
     end
   end
