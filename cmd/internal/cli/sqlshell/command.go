@@ -224,6 +224,9 @@ func (o *output) finish(s *stats.Snapshot) error {
 		if s.State != stats.Finished {
 			return fmt.Errorf("%s is not written, because the query has not read all of its input", o.file)
 		}
+		if len(s.Errors) > 0 {
+			return fmt.Errorf("%s is not written, because some rows could not be computed; the first: %s", o.file, s.Errors[0].Message)
+		}
 		return o.tables[0].save(o.file, o.env.Complain)
 	}
 	for _, t := range o.tables {
