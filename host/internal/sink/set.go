@@ -235,7 +235,8 @@ func (s *Set) Healthy() bool {
 
 // Unwritten returns an error if sinks have tuples left. Any goroutine may call it.
 func (s *Set) Unwritten() error {
-	for _, m := range s.members {
+	failing := slices.DeleteFunc(slices.Clone(s.members), func(m member) bool { _, why := m.trouble(); return why == "" })
+	for _, m := range slices.Concat(failing, s.members) { // the others may only wait for these
 		if tuples, why := m.trouble(); tuples > 0 {
 			if why != "" {
 				why = " (" + why + ")"
