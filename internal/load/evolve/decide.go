@@ -337,6 +337,10 @@ func (d *deciding) refuseChange(o, n *part, from ref, s size, differs *differenc
 		d.refuseQuery(o, n, from, s, differs)
 		return
 	}
+	if n.Kind == viewKind && n.Target != "" { // after a reset, the file would only get the rows that change
+		d.refuse(from, s, "%s has changed %s (stored: %s; now: %s): add %s to compute it again from the history of its sources", o.ID, differs.what, o, n, rebuildChoice(n.ID))
+		return
+	}
 	keep := ""
 	if differs.readable {
 		keep = fmt.Sprintf(", or %s if the stored values still apply", flag(Rename, o.ID+"="+n.ID))

@@ -24,6 +24,10 @@ const MUTATION = /^(?<text>(?:for \(.*\)\s*\{?\s*)?(?<name>\w+)(?:\.(?:set|add|p
 /** Matches the import of a whole file, or of its default export. */
 const WHOLE_IMPORT = /^(?:import (?:\* as )?|const )(\w+)(?:(?:, \{[^}]*\})? from | = (?:require|await import)\()['"](\.[^'"]+)/gm;
 
+/** Matches the head of a function with a name, or of a callback for each element of a list. */
+const HELPER = /(?:function |const )(?<helper>\w+)(?:<[^>]*>| = )?\((?<parameters>[^()]*)\)/g;
+const CALLBACK = /(?<list>\w+\)?|\[.*\])\.(?:map|forEach|flatMap)\(\(?(?<parameters>[^()=]*)\)?\s*=>/g;
+
 /** Matches a name that an import or export replaces. */
 const ALIAS = /[{,]\s*(?<text>\w+) as (?<name>\w+)(?=[^{}]*\} from )/g;
 
@@ -66,11 +70,35 @@ function imported(file, name) {
  */
 function declarationsFor(file) {
   if (!declarations.has(file)) {
-    const files = new Set([file]);
-    for (const each of files) for (const [, name] of read(each).matchAll(RELATIVE_IMPORT)) files.add(imported(each, name));
-    declarations.set(file, [...files].flatMap(declarationsIn));
+    declarations.set(file, filesOf(file).flatMap(declarationsIn));
   }
   return declarations.get(file) ?? [];
+}
+
+/**
+ * Returns a file and those of the project that it imports, directly or not.
+ * @param {string} file
+ */
+function filesOf(file) {
+  const files = new Set([file]);
+  for (const each of files) for (const [, name] of read(each).matchAll(RELATIVE_IMPORT)) files.add(imported(each, name));
+  return [...files];
+}
+
+/**
+ * Returns where the parameters come from that a function captures: the calls of the helper in which it is written, or the list of a callback.
+ * @param {string} source of the function
+ * @param {string} before the text of its file up to the end of its line
+ * @param {string[]} files that may call the helper
+ */
+function capturedArguments(source, before, files) {
+  const own = new Set(source.split(/=>|\{/)[0].match(/\w+/g));
+  const free = new Set(source.match(/(?<![.\w])\w+/g)?.filter((name) => !own.has(name)));
+  const heads = [...before.matchAll(HELPER), ...before.matchAll(CALLBACK)].sort((a, b) => a.index - b.index);
+  const head = heads.findLast(({ groups }) => groups?.parameters.replace(/:[^,]*/g, '').match(/\w+/g)?.some((name) => free.has(name)));
+  if (!head?.groups?.helper) return head?.groups ? [head.groups.list] : [];
+  const calls = new RegExp(`\\b${head.groups.helper}\\((?:[^()]|\\([^()]*\\))*\\)`, 'g');
+  return files.flatMap((file) => read(file).match(calls) ?? []);
 }
 
 /** @param {string} file */
@@ -96,16 +124,20 @@ function unformatted(text) {
  * and of the declarations, data files and environment variables that it names.
  * @param {Function} call
  * @param {{ file?: string, line?: number }} [at] the position of its step
+ * @param {string} [main] the file that declares the first step of the topology
  */
-function describeCode(call, { file, line = 1 } = {}) {
-  const written = (file && read(file).split('\n')[line - 1]) || '';
+function describeCode(call, { file, line = 1 } = {}, main = file) {
+  const lines = file ? read(file).split('\n') : [];
+  const written = lines[line - 1] ?? '';
   const factories = written.includes('=>') ? [] : [...written.matchAll(LAST_ARGUMENT)].map(([, text]) => text);
-  const texts = new Set([String(call), ...factories]);
+  const captured = main ? capturedArguments(String(call), lines.slice(0, line).join('\n'), filesOf(main)) : [];
+  const texts = new Set([String(call), ...factories, ...captured]);
+  const known = [...new Set([file, captured.length > 0 ? main : file])].flatMap((each) => (each ? declarationsFor(each) : []));
   for (const text of texts) {
     const names = new Set(text.match(/(?<![.\w])\w+/g));
-    for (const declared of file ? declarationsFor(file) : []) if (names.has(declared.name)) texts.add(declared.text);
+    for (const declared of known) if (names.has(declared.name)) texts.add(declared.text);
   }
-  const code = [...texts].join('\n').replace(/^\s*\/\/.*/gm, '');
+  const code = [...texts].join('\n').replace(/(?:^|[ \t])\/\/ .*|^\s*\/\/.*/gm, '');
   const files = [...code.matchAll(READ_FILE)].map(([, name]) => read(name) || read(path.resolve(path.dirname(file ?? ''), name)));
   const variables = code.includes('process.env') ? [...code.matchAll(VARIABLE)].map(([name]) => process.env[name]) : [];
   if (LOCAL_TIME.test(code)) variables.push(String([0, 6].map((month) => new Date(2020, month).getTimezoneOffset())));

@@ -68,7 +68,7 @@ class Steps {
       options: definition?.tasks === undefined ? JSON.parse(wire.dumpOne(options, `the options of ${op}`)) : { fixed_tasks: true },
       component: definition?.id,
       key,
-      ...(call && describeCode(call, at)),
+      ...(call && describeCode(call, at, this.#steps[0].at?.file)),
       ...(functions?.length && { code: functions.map((each) => describeCode(each, at).code).join('') }),
       at,
     }));

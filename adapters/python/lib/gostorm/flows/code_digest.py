@@ -3,7 +3,7 @@ from __future__ import annotations
 
 import re
 import sys
-from datetime import date
+from datetime import date, datetime, time, timedelta
 from dis import findlinestarts
 from linecache import getline
 from numbers import Number
@@ -77,6 +77,8 @@ def _is_from(module: ModuleType | None, directory: str) -> bool:
 
 def _text(value: Any, depth: int = 0) -> str:
     """Returns a text of a small value that each process finds; it is empty for others."""
+    if type(value) in (datetime, time, timedelta):
+        return str(value)  # the repr of a zone may have its address
     if isinstance(value, (Number, str)) or type(value) is date:
         try:
             return repr(value)

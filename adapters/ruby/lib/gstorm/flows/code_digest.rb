@@ -12,7 +12,8 @@ module Gstorm
     LIBRARY = File.join(File.dirname(__FILE__, 3), "")
 
     # Returns the keys code and reads_clock of a step; none if the text is not known. Whitespace and lines with only a comment do not count.
-    def self.of(block, negated)
+    # callers: the blocks that name this one.
+    def self.of(block, negated, callers = [])
       path, = block&.source_location
       own = own_text(block) or return {}
       require "zlib"
@@ -20,6 +21,7 @@ module Gstorm
       values = values_in(text, block)
       values += settings_in(text, block, values.grep(Module))
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values.select { |value| plain?(value) }.map(&:inspect)]
+      parts += (values.grep(Proc) - callers - [block]).filter_map { |inner| of(inner, nil, [block, *callers])["code"] }
       parts += text.scan(/\b[A-Z][A-Z\d_]+\b/).map { |name| ENV.fetch(name, "") } if text.match?(/\bENV\b/)
       parts += [1, 7].map { |month| Time.local(2020, month).utc_offset.to_s } if text.match?(/\.(getlocal|localtime)\b/)
       reads_clock = CLOCK.match?(with_definitions(own, path, only: /\A\s*def /))
@@ -110,11 +112,13 @@ module Gstorm
     # Whether a value is small, and is inspected in the same way by each process.
     def self.plain?(value, depth = 0)
       case value
-      when Numeric, String, Symbol, Regexp, true, false then true
+      when Numeric, String, Symbol, Regexp, Time, true, false then true
       when Range then plain?(value.begin || value.end)
       when Array, Hash then depth < 4 && value.size <= 1000 && value.all? { |item| plain?(item, depth + 1) }
       when Struct then plain?(value.to_a, depth + 1)
-      else Kernel.instance_method(:class).bind_call(value).name == "Date"
+      else
+        name = Kernel.instance_method(:class).bind_call(value).name
+        name == "Set" ? plain?(value.to_a, depth + 1) : %w[Date DateTime ActiveSupport::Duration].include?(name)
       end
     end
     private_class_method :own_text, :with_definitions, :files_of, :required_by, :settings_in, :values_in, :constant, :plain?
