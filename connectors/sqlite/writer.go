@@ -302,8 +302,7 @@ func explain(err error) error {
 		return broker.Permanent(err)
 	}
 	if strings.Contains(err.Error(), "ON CONFLICT clause does not match") { // it has no code of its own
-		return fmt.Errorf("%w: the table has another key than the sink. Give it a unique index on the sink's key in place of its own, "+
-			"or drop it, so that gstorm creates it again and a rebuild fills it", err)
+		return fmt.Errorf("%w: the table has another key than the sink: drop it, so that gstorm creates it again and a rebuild fills it", err)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/keys"
 	"github.com/gstorm/gstorm/internal/model/plan"
@@ -26,6 +27,8 @@ const (
 	prunedKey = `["pruned"]`
 	// pruneDelay is the time between two attempts to prune a sink.
 	pruneDelay = 2 * time.Second
+	// pruneAttempts is after how many failures a run gives up that would end by itself.
+	pruneAttempts = 10
 )
 
 // gate is the policy of plan.Gate.
@@ -44,6 +47,7 @@ type gate struct {
 
 	pruned    bool
 	retryAt   time.Time
+	failures  int // of attempts to prune
 	releasing bool
 	stored    bool // a checkpoint has prunedKey
 }
@@ -111,16 +115,26 @@ func (g *gate) prepare(ctx context.Context) {
 	})
 	g.Env.Checkpoints.Await(ctx) // a version that is rolled back before its first checkpoint must have deleted nothing
 	log := g.Env.Log.With(slog.String("component", g.sink.ID))
-	task := &gstorm.TaskContext{Topology: g.Env.Plan.Topology, Component: g.sink.ID, Tasks: 1, Config: g.sink.Config, Logger: log, Sources: []gstorm.Source{*g.typedSource()}}
-	deleted, err := g.pruner.Prune(ctx, task, g.tuples)
+	sinkTask := &gstorm.TaskContext{Topology: g.Env.Plan.Topology, Component: g.sink.ID, Tasks: 1, Config: g.sink.Config, Logger: log, Sources: []gstorm.Source{*g.typedSource()}}
+	deleted, err := g.pruner.Prune(ctx, sinkTask, g.tuples)
 	g.pruned = err == nil
 	g.retryAt = time.Now().Add(pruneDelay)
 	switch {
 	case deleted > 0 && err == nil:
 		log.Info("the rebuild has deleted the rows that the result no longer has", slog.Int64("rows", deleted))
+	case err != nil && ctx.Err() == nil && g.givesUp():
+		cause := fmt.Errorf("the obsolete rows of %s can't be deleted, and the next run resumes the rebuild: %w", g.sink.ID, err)
+		g.Env.Fail(&task.FailedError{Component: g.sink.ID, Task: g.ID, Final: true, Cause: cause})
 	case err != nil && ctx.Err() == nil:
 		g.rebuild.anchor().Failed(err, fmt.Sprintf("the obsolete rows of %s can't be deleted, so the rebuild waits: ", g.sink.ID))
 	}
+}
+
+// givesUp counts a failure to prune, and reports whether the run ends for it. A scheduled run must not wait for ever.
+func (g *gate) givesUp() bool {
+	goesOn := func(c plan.Component) bool { return c.Kind == gstorm.SpoutKind && !c.EndsWithFiles() }
+	g.failures++
+	return g.failures >= pruneAttempts && (g.Env.CatchUp || !slices.ContainsFunc(g.Env.Plan.Components, goesOn))
 }
 
 func (g *gate) typedSource() *gstorm.Source {

@@ -32,7 +32,7 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		}
 		missesRows := r.missesRows(n.ID)
 		if missesRows && n.Kind == queryKind {
-			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, shortName(n.ID))
+			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, rebuildName(r.version, n.ID))
 		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] {
 			r.warnOfNewStep(n)
 		}
@@ -51,7 +51,7 @@ func (r *rebuilding) warnOfReturn(n *part) {
 	hasWritten := func(o *part) bool { return o.Query != nil && o.Query.Target == n.Query.Target }
 	if slices.ContainsFunc(r.inv.storedParts(r.parts), hasWritten) {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the sink of %s has rows of an earlier version, and keeps those that the result lacks now: %s deletes them",
-			n.ID, rebuildChoice(shortName(n.ID))))
+			n.ID, rebuildChoice(rebuildName(r.version, n.ID))))
 	}
 }
 
@@ -90,7 +90,7 @@ func (r *rebuilding) warnOfNewStep(n *part) {
 		return
 	}
 	r.Warnings = append(r.Warnings, fmt.Sprintf("%s is new and has not seen the rows of earlier runs, so %s: %s --write computes it from the history of its sources",
-		n.ID, consequence, rebuildChoice(shortName(n.ID))))
+		n.ID, consequence, rebuildChoice(rebuildName(r.version, n.ID))))
 }
 
 // recounting returns the first components after one that keep what they have got before.

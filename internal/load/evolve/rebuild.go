@@ -158,6 +158,14 @@ func (r *rebuilding) named(name string) (ids []string, err error) {
 // shortName returns the name by which a script knows a query's bolt or sink.
 func shortName(id string) string { return strings.TrimSuffix(strings.TrimSuffix(id, ".sql"), ".sink") }
 
+// rebuildName returns the name of a bolt for --rebuild: its short one, unless a spout has that, as before a step sql.
+func rebuildName(p *plan.Plan, id string) string {
+	if namesake := p.Component(shortName(id)); namesake != nil && namesake.Kind == gstorm.SpoutKind {
+		return id
+	}
+	return shortName(id)
+}
+
 // findBranch adds the requested bolts to the branch, with all after them up to the outputs, and all before them that nothing else needs.
 func (r *rebuilding) findBranch() (mistakes []string) {
 	for _, e := range r.requests {
@@ -248,7 +256,7 @@ func (r *rebuilding) begin() {
 	r.rebuild, r.begins = r.spec, true
 	for _, id := range r.spec.Branch {
 		if !r.branch[id] {
-			r.spec.Names = append(r.spec.Names, shortName(id))
+			r.spec.Names = append(r.spec.Names, rebuildName(r.version, id))
 		}
 		r.spec.Digests[id] = r.digestOf(id)
 		r.addEntries(id)
