@@ -23,6 +23,9 @@ type Adapter struct {
 	Limit time.Duration
 }
 
+// A small heap is collected every few hundred rows, which takes a fifth of a task's time. So many free slots take about 2 MB.
+const freeSlotsVariable, freeSlots = "RUBY_GC_HEAP_FREE_SLOTS", "50000"
+
 // Extensions returns the ending of Ruby files.
 func (Adapter) Extensions() []string { return []string{".rb"} }
 
@@ -34,6 +37,9 @@ func (a Adapter) Open(ctx context.Context, r adapters.Request) (adapters.Session
 		return nil, err
 	}
 	env := map[string]string{}
+	if os.Getenv(freeSlotsVariable) == "" && os.Getenv("RUBYOPT") == "" { // with -w, Ruby would print the setting
+		env[freeSlotsVariable] = freeSlots
+	}
 	root := railsRoot(r.File)
 	if root != "" {
 		env[railsRootVariable] = root

@@ -116,7 +116,8 @@ function declarationsIn(file) {
  * @param {string} text
  */
 function unformatted(text) {
-  return text.replace(/\s/g, '').replace(/"/g, "'").replace(/[,;](?=[)\]}])/g, '');
+  const bare = text.replace(/\/\*\*?\s.*?\*\//gs, '').replace(/\s/g, '');
+  return bare.replace(/"/g, "'").replace(/[,;](?=[)\]}])/g, '').replace(/\((\w+)\)=>/g, '$1=>');
 }
 
 /**

@@ -7,13 +7,15 @@ module Gstorm
   # Ruby reads the keys directly for **hash, so that gives String keys.
   class IndifferentHash < Hash
     alias stored? key?
-    private :stored?
+    alias stored []
+    alias store_as []=
+    private :stored?, :stored, :store_as
 
     # These two are written out, because JSON and handlers call them most.
-    def [](key) = super(key.is_a?(Symbol) && !stored?(key) ? key.name : key)
+    def [](key) = stored(Symbol === key && !stored?(key) ? key.name : key)
 
     def []=(key, value)
-      super(key.is_a?(Symbol) && !stored?(key) ? key.name : key, value)
+      store_as(Symbol === key && !stored?(key) ? key.name : key, value)
     end
 
     def store(key, value) = self[key] = value

@@ -77,7 +77,9 @@ class FlowBolt(Bolt):
 
             return KeyedTask(session) if "state" in cls.gostorm_features() else AsyncBoltTask(session)
         if "state" in cls.gostorm_features():
-            return super().gostorm_task(session)
+            from gostorm.flows.persistent_task import PersistentTask
+
+            return PersistentTask(session)
         from gostorm.flows.flow_task import FlowTask
 
         return FlowTask(session)

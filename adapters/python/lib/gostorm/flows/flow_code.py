@@ -13,6 +13,7 @@ If the host wants figures, lines between the steps count the rows: see Point.
 """
 from __future__ import annotations
 
+import itertools
 import re
 from collections.abc import Mapping
 from time import perf_counter
@@ -54,6 +55,34 @@ def batch(tuples, first):
         raise
 """
 
+# The state is in a local variable. An integer with plain results is finished here, as StateTask would do it.
+_STATEFUL_BATCH = """
+def {name}(tuples, entries, first{more}):
+    {prologue}
+    number, values, has_failed = first, tuples[0], False
+    try:
+        for number, values, entry in zip(numbers(first), tuples, entries):
+            if has_failed and returns(number, entry):
+                continue
+            if number >= session.clock_due:
+                session.read_clock(number)
+            try:
+                held = entry[0]
+                state, result = held.value, None
+{steps}
+                if type(state) is int and (result is None or {is_plain}):
+                    held.value = held.kept = state
+                    finish((result and (number, result), number, held, state))
+                else:
+                    answer(number, entry, state, result)
+            except Exception as error:
+                has_failed = fail(error, number, values, entry)
+    except BaseException:
+        stop(number, values)
+        raise
+    {epilogue}
+"""
+
 _BLOCK = """
 def block(rows):
     for [{arguments}] in rows:
@@ -84,11 +113,9 @@ class FlowTuple:
 
     __slots__ = ("_gostorm_row",)
 
+    _gostorm_row: Sequence[Any]
     _gostorm_fields: list[str] = []
     _gostorm_places: dict[str, int] = {}  # the index of each field
-
-    def __init__(self, row: Sequence[Any]) -> None:
-        self._gostorm_row = row
 
     def __getitem__(self, key: str | int | slice) -> Any:
         if not isinstance(key, str):
@@ -172,6 +199,28 @@ def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dic
     return code.function("batch", _BATCH.format(steps="\n".join(code.lines)))
 
 
+def stateful_batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
+    """Returns a function that gets the tuples of a batch, the entries of their keys and the number of the first one, and does
+    everything for them. The steps have no flat_map. names: what it uses, see PersistentTask."""
+    code = _Code(fields, bolt, depth=4)
+    code.names.update(names, numbers=itertools.count)
+    code.state = "state"
+    code.line(f"[{', '.join(code.arguments)}] = values")
+    for step in steps:
+        code.add(step)
+    code.line(f"result = ({', '.join(code.values)},)")
+    is_plain = " and ".join(f"(type({value}) is str and {value}.isascii() or type({value}) is int and -HUGE < {value} < HUGE)"
+                            for value in code.values).replace("HUGE", "0x3fffffffffffffff")
+    measuring = code.function("measuring", _STATEFUL_BATCH.format(
+        name="measuring", more="", prologue="", epilogue="", steps="\n".join(code.lines), is_plain=is_plain))
+    if not code.points:
+        return measuring
+    is_due, counters, totals = code.counting_parts()
+    return code.function("counting", _STATEFUL_BATCH.format(
+        name="counting", more=", measuring=measuring", epilogue=totals, steps="\n".join(code.only_counting(code.lines)),
+        prologue=f"if {is_due}: return measuring(tuples, entries, first)\n    {counters} = 0", is_plain=is_plain))
+
+
 class BlockCode:
     """The functions that get rows of a block, and add their results as BlockResults takes them. names: see FlowTask.
 
@@ -206,13 +255,11 @@ class BlockCode:
         lines = code.lines + ["    " * 3 + "results.append(made)"] * (not self._is_one)
         code.lines.pop()
         block = code.function("block", _BLOCK.format(arguments=", ".join(arguments), steps="\n".join(lines)))
-        points = range(len(code.points))
-        if not points:
+        if not code.points:
             return block
+        is_due, counters, totals = code.counting_parts()
         return code.function("counting", _COUNTING_BLOCK.format(
-            arguments=", ".join(arguments), steps="\n".join(code.only_counting(lines)),
-            is_due=" or ".join(f"p{at}.rows >= p{at}.due" for at in points), counters=" = ".join(f"n{at}" for at in points),
-            totals="; ".join(f"p{at}.rows += n{at}" for at in points)))
+            arguments=", ".join(arguments), steps="\n".join(code.only_counting(lines)), is_due=is_due, counters=counters, totals=totals))
 
 
 def last_function(steps: Sequence[Step]) -> Any:
@@ -229,9 +276,10 @@ class _Code:
         self.arguments = self.values = [f"v{place}" for place in range(len(fields))]
         self.names: dict[str, Any] = {"bolt": bolt, "elements": _elements, "window_tuples": window_tuples,
                                       "asynchronous": {CoroutineType, AsyncGeneratorType}, "awaited": _awaited,
-                                      "resolved": _resolved}
+                                      "resolved": _resolved, "new": object.__new__}
         self.lines: list[str] = []
         self.is_async = False  # whether the code is that of an async function
+        self.state = "bolt.value"  # what has the state of the current key
         self.loops = False  # whether there can be several tuples
         self._depth = depth
         self._variables = len(fields)
@@ -260,7 +308,7 @@ class _Code:
             self._add_persistent_aggregate(step, function)
         elif step.kind == "map_with_state":
             result, self.names["pair"] = self._variable(), _pair_check(step)
-            self.line(f"bolt.value, {result} = pair({self._call(step, function, 'bolt.value')})")
+            self.line(f"{self.state}, {result} = pair({self._call(step, function, self.state)})")
             self._block(f"if {result} is not None:")
             self.values = self._assigned(step, result)
         elif step.kind == "flat_map":
@@ -278,19 +326,26 @@ class _Code:
         self._count()
 
     def _add_persistent_aggregate(self, step: Step, function: str) -> None:
-        value, stored, dumped = self._variable(), "bolt.value", "{}"
+        value, stored, dumped = self._variable(), self.state, "{}"
         if isinstance(step.state_class, type) and step.state_class.__module__ not in ("builtins", "decimal", "datetime"):
             from gostorm.flows.accumulators import accumulator_conversion
 
             if conversion := accumulator_conversion(step.state_class):
-                self.names["accumulator"], stored, dumped = conversion, "accumulator.load(bolt.value)", "accumulator.dump({})"
+                self.names["accumulator"], stored, dumped = conversion, f"accumulator.load({stored})", "accumulator.dump({})"
         self.line(f"{value} = {self._call(step, function, stored)}")
-        self.line(f"bolt.value = {dumped.format(value)}")
+        self.line(f"{self.state} = {dumped.format(value)}")
         self.values = [*(self.values[self.fields.index(name)] for name in step.fields[:-1]), *self._typed(step, [value])]
 
     def only_counting(self, lines: list[str]) -> list[str]:
         """Returns the lines with local counters in place of the points."""
         return [self._counting.get(at, line) for at, line in enumerate(lines)]
+
+    def counting_parts(self) -> tuple[str, str, str]:
+        """Returns what a function with the lines of only_counting needs: the condition under which it must not run, the targets
+        for the zero of its counters, and the statements that add these to the points."""
+        points = range(len(self.points))
+        return (" or ".join(f"p{at}.rows >= p{at}.due" for at in points), " = ".join(f"n{at}" for at in points),
+                "; ".join(f"p{at}.rows += n{at}" for at in points))
 
     def _measure(self, text: str, counting: str = "") -> None:
         """Adds a line that uses a point. counting: replaces it in only_counting."""
@@ -448,7 +503,8 @@ class _Code:
         else:
             tuple_type = f"Tuple{self._steps}"
             self.names[tuple_type] = _tuple_type(self.fields, step, self.names["bolt"])
-            values = [f"{tuple_type}([{', '.join(self.values)}])"]
+            values = [self._variable()]
+            self.line(f"{values[0]} = new({tuple_type}); {values[0]}._gostorm_row = [{', '.join(self.values)}]")  # faster than __init__
         if names:
             values = [f"{name}={value}" if handler.needs_keyword(name) else value for name, value in zip(names, values)]
         return self._result(step, f"{function}({', '.join([*before, *values])})")

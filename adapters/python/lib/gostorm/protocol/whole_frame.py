@@ -12,13 +12,6 @@ if TYPE_CHECKING:
 
     from gostorm.protocol.batch_frame import _Head
 
-
-class PlainRow(tuple):  # type: ignore[type-arg]
-    """The number of a tuple, and the plain values of its only emit. It is encoded together with others."""
-
-    __slots__ = ()
-
-
 _encode = JSONEncoder(check_circular=False, separators=(",", ":")).encode
 
 
@@ -36,7 +29,9 @@ class WholeFrame(BatchFrame):
         super().__init__(full)
         self.is_running = False
         self._is_mine = is_mine
-        self.finished: list[Any] = []  # for each call of finish the emits, and then the results
+        # For each call of finish the emits, and then the results. A tuple in place of the emits has the number of the handled tuple, and
+        # the plain values of its only emit. It is encoded together with others.
+        self.finished: list[Any] = []
         self.finished_size = 0  # in characters
 
     def emit(self, group: str, head: _Head, values: str) -> None:
@@ -72,10 +67,10 @@ class WholeFrame(BatchFrame):
             emits += filter(None, [self._take_rows()])
         acks, more = self.more(*[finished[index::width] for index in range(1, width)]) if finished else ([], "")
         kinds = set(map(type, emits))
-        if kinds == {PlainRow}:
+        if kinds == {tuple}:
             return self.message([], fails, acks, f',"emits":[{{"tuples":{_encode(emits)}}}]{more}', sync)
-        if PlainRow in kinds:
-            emits = [[(each[0], [_encode(each[1])[1:-1]])] if type(each) is PlainRow else each for each in emits]
+        if tuple in kinds:
+            emits = [[(each[0], [_encode(each[1])[1:-1]])] if type(each) is tuple else each for each in emits]
         return self.message(list(chain.from_iterable(emits)), fails, acks, more, sync)
 
     def more(self, *results: list[Any]) -> tuple[list[int], str]:

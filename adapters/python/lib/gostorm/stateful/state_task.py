@@ -6,7 +6,7 @@ from itertools import count
 from gostorm.component import declared_states
 from gostorm.errors import StateError
 from gostorm.protocol.batch_frame import LIMIT
-from gostorm.protocol.whole_frame import PlainRow, WholeFrame
+from gostorm.protocol.whole_frame import WholeFrame
 from gostorm.protocol.wire_values import text_of
 from gostorm.runtime.bolt_task import BoltTask, new_tuple
 from gostorm.state import State
@@ -71,7 +71,7 @@ class StateFrame(WholeFrame):
         puts = [f"{held.put},{kept}]" if type(kept) is int else f"{held.put}]" if kept is None else
                 f"{held.put},{kept[0] if type(kept) is tuple else text_of(kept, str)}]" for held, kept in last.items()]
         lists = [f',"{key}":[{",".join(changes)}]' for key, changes in (("puts", puts), ("timers", set_timers)) if changes]
-        return [number for number in numbers if number is not None], "".join(lists)
+        return [number for number in numbers if number is not None] if None in numbers else numbers, "".join(lists)
 
 
 class StateTask(BoltTask):
@@ -85,6 +85,7 @@ class StateTask(BoltTask):
         self._frame = outbox.frame = self.frame_type(outbox.flush, outbox.is_batching_thread)  # before others keep the old one
         super().__init__(session)
         self._is_refused = False  # whether the handler has called fail
+        self._result_arity = -1  # see _plain_arity
         self._blocked: dict[str, int] = {}  # keys whose tuples go back unhandled, each with the tuple that has failed
         self._keys: dict[Any, Callable[[Sequence[Any]], Sequence[Key]]] = {}
 
@@ -117,10 +118,10 @@ class StateTask(BoltTask):
         """See BoltTask.handle_batch."""
         session, component, frame, source = self.session, self.component, self._frame, self.source(message)
         call, call_with_values, arity, tuple_type = source.call, source.call_with_values, source.arity, source.tuple_type
-        add, finished, has_one, blocked = frame.add, frame.finished, self._has_one, self._blocked
+        answer, blocked = self._answer_call, self._blocked
         is_async = self.handler.is_async and source.stream != TIMER_STREAM
         origin = component.process_timer if source.stream == TIMER_STREAM else component.process
-        plain_arity = self._plain_arity()
+        self._result_arity = self._plain_arity()
         batch: Sequence[Any] = message["batch"]
         if not batch:
             return
@@ -156,47 +157,9 @@ class StateTask(BoltTask):
                         output = call_with_values(*values)
                     if is_async:
                         output = self.result_of(output)
-                    rows: Sequence[Any] = ()
-                    if output is not None:
-                        if self._emitted:
-                            self.warn_of_ignored_result(origin)
-                        elif type(output) is list and len(output) == plain_arity and _are_plain(output):
-                            rows = PlainRow((number, output[:]))
-                        else:
-                            self.emit_output(output)
-                    if self._is_refused:
-                        self._refuse(number, entry)
-                        continue
-                    if not rows and (output is not None or self._emitted):
-                        rows = frame.cut()
-                    held = entry[0]
-                    value = held.value
-                    kind = type(value) if has_one else None  # the usual values take much less time without add
-                    if kind is int:
-                        held.is_used = held.is_set = False
-                        if value is held.kept:
-                            finished += rows, number, None, None
-                        else:
-                            held.kept = value
-                            finished += rows, number, held, value
-                    elif (kind is list or kind is dict) and held.is_used:
-                        text = checked_text(value, held.path)
-                        if held.is_set or held.kept != (text,):
-                            held.kept = text,
-                            finished += rows, number, held, held.kept
-                            frame.finished_size += len(text)
-                        else:
-                            finished += rows, number, None, None
-                        held.is_used = held.is_set = False
-                    else:
-                        add(rows, number, entry)
-                    if frame.finished_size >= LIMIT:
-                        frame.full()
+                    answer(number, entry, output, origin)
                 except Exception as error:
-                    self.anchor([])
-                    session.error(error, source.numbered(number, values))
-                    self._refuse(number, entry)
-                    self.exit_if_fatal(error)
+                    self._fail_call(error, source.numbered(number, values), number, entry)
         except BaseException:
             self._current = source.numbered(number, values)
             raise
@@ -206,8 +169,55 @@ class StateTask(BoltTask):
             component._gostorm_entry = None
             self._anchor_ids = None
 
+    def _answer_call(self, number: int, entry: Entry, output: Any, origin: Any) -> None:
+        """Adds the ack of a tuple whose handler, origin, has returned, with what that has emitted and changed."""
+        frame = self._frame
+        rows: Sequence[Any] = ()
+        if output is not None:
+            if self._emitted:
+                self.warn_of_ignored_result(origin)
+            elif type(output) is list and len(output) == self._result_arity and _are_plain(output):
+                rows = number, output[:]
+            else:
+                self.emit_output(output)
+        if self._is_refused:
+            self._refuse(number, entry)
+            return
+        if not rows and (output is not None or self._emitted):
+            rows = frame.cut()
+        held = entry[0]
+        value = held.value
+        kind = type(value) if self._has_one else None  # the usual values take much less time without add
+        if kind is int:
+            held.is_used = held.is_set = False
+            if value is held.kept:
+                frame.finished += rows, number, None, None
+            else:
+                held.kept = value
+                frame.finished += rows, number, held, value
+        elif (kind is list or kind is dict) and held.is_used:
+            text = checked_text(value, held.path)
+            if held.is_set or held.kept != (text,):
+                held.kept = text,
+                frame.finished += rows, number, held, held.kept
+                frame.finished_size += len(text)
+            else:
+                frame.finished += rows, number, None, None
+            held.is_used = held.is_set = False
+        else:
+            frame.add(rows, number, entry)
+        if frame.finished_size >= LIMIT:
+            frame.full()
+
+    def _fail_call(self, error: Exception, tup: Tuple, number: int, entry: Entry) -> None:
+        """Reports the exception of a tuple's handler, and fails the tuple."""
+        self.anchor([])
+        self.session.error(error, tup)
+        self._refuse(number, entry)
+        self.exit_if_fatal(error)
+
     def _plain_arity(self) -> int:
-        """Returns the number of values that a result needs to be a PlainRow; -1: none can."""
+        """Returns the number of values that a result needs to be encoded later, see WholeFrame.finished; -1: none can."""
         component = self.component
         emits_anchored = component._gostorm_emits_returned and component.auto_anchor
         return len(self._output.fields) if self._output and self._frame.is_json and emits_anchored else -1

@@ -11,6 +11,7 @@ module Gstorm
       @points = points
       @executor = executor
       @width = fields.size
+      @last_step = steps.last
       super(steps, fields, log, points)
     end
 
@@ -45,6 +46,16 @@ module Gstorm
           end
         end
       RUBY
+    end
+
+    # The Strings of a last flat_map are added as a whole while no point wants to see them.
+    def loop_head(step, all, place)
+      makes_results = step.equal?(@last_step) && @loops.zero? && step.names.one? && step.types.empty?
+      return super unless makes_results && @plain
+
+      super.tap do |head|
+        @only_counting[head] = "if @results.add_strings(#{all})\n#{@points.last&.adding("#{all}.size")}\nnext\nend\n#{head}"
+      end
     end
 
     def prefix = "@block"

@@ -30,6 +30,9 @@ module Gstorm
     # How many results of an each are checked for nesting. A mistake shows in the first ones, and the others should cost nothing.
     WATCHED_RESULTS = 16
 
+    # The types that leave those of their values open.
+    OPEN_TYPES = ["ANY", "JSON", { "array" => "ANY" }, { "map" => "ANY" }].freeze
+
     # The objects that the method uses, by the names of its instance variables.
     attr_reader :objects
 
@@ -110,8 +113,17 @@ module Gstorm
       keys = step.fields[0...-1].map { |name| "t0[#{object(name)}]" } # by name, because merged flows may have other fields
       result = call_with_state(step)
       made = step.record ? members(step, result) : assigned(step, result)
-      @lines << "self.value = #{step.record ? result : made[0]}"
+      @lines << "self.value = #{step.record ? result : accumulator(step, result, made[0])}"
       follow(step, keys + made)
+    end
+
+    # Returns the expression for the state: the converted result, but with its decimals and times where the type has made text of them.
+    def accumulator(step, result, converted)
+      return converted unless OPEN_TYPES.include?(step.types[step.names[0]])
+
+      require "gstorm/types/tags"
+      with_objects = ->(value) { Tags.restore(WireValues.load(WireValues.dump([Tags.write(value)], ["the state"]))[0]) }
+      "#{converted} && #{object(with_objects)}.call(#{result})"
     end
 
     # Returns a variable with the Hash of a Struct. Its members are not converted, because they have no types.
@@ -161,10 +173,12 @@ module Gstorm
     def repeated(step)
       all = timed("elements(#{call(step)})")
       place = variable("i")
-      @lines << "#{place} = -1" << "while (#{place} += 1) < #{all}.size"
+      @lines << "#{place} = -1" << loop_head(step, all, place)
       @loops += 1
       assigned(step, "#{all}[#{place}]")
     end
+
+    def loop_head(_step, all, place) = "while (#{place} += 1) < #{all}.size"
 
     # Assigns the result of a block to a variable for each field of the step.
     def assigned(step, result)

@@ -27,7 +27,8 @@ module Gstorm
     def counting(row) = "start = (#{@rows} += 1) >= #{@due} && #{@name}.see(#{@rows}, #{row})"
 
     # The statement that only counts a row. It may replace counting unless the expression due is true.
-    def only_counting = "#{@rows} += 1"
+    def only_counting = adding(1)
+    def adding(rows) = "#{@rows} += #{rows}"
     def due = "#{@rows} >= #{@due}"
 
     # The statement after the call of the next step.

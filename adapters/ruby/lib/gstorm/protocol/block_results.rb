@@ -31,6 +31,17 @@ module Gstorm
     # Adds the results of a row, given as the plain values of all.
     def add_plain(values) = add_texts(values.empty? ? [] : [text_of(values)], values.size / @width)
 
+    # Adds the results of a row that are one String each. Returns false, and has added nothing, unless there are some and all are ASCII.
+    def add_strings(strings)
+      return false unless !strings.empty? && strings.all?(String) && (text = WireValues.ascii_text(strings))
+
+      @lock.synchronize do
+        encode unless @counts.empty?
+        @texts << text.byteslice(1, text.bytesize - 2)
+        @encoded << strings.size
+      end
+    end
+
     # Fails the next row. That ends a message, because the host explains a failure by the last error.
     def fail
       add_texts([], FAILED)

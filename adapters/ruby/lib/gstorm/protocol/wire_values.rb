@@ -94,6 +94,15 @@ module Gstorm
     # Whether JSON.generate can write the value without conversion.
     def plain?(value) = value.is_a?(String) ? plain_text?(value) : plain_other?(value)
 
+    # Returns the JSON text of an Array of Strings if all are ASCII; otherwise nil.
+    def ascii_text(values)
+      text = PLAIN.generate(values)
+      text if text.ascii_only?
+    rescue JSON::JSONError, EncodingError
+      PLAIN.depth = 0 # it counts the levels of the value that has failed
+      nil
+    end
+
     def plain_text?(string) = string.ascii_only? || string.encoding == Encoding::UTF_8 && string.valid_encoding?
 
     def plain_other?(value)
