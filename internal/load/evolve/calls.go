@@ -92,10 +92,10 @@ func (m *matching) pairFlowQueries() {
 	sameSink := func(o, n *part) bool { return overlap(o.Downstream, n.Downstream) }
 	sameCode := func(o, n *part) bool { return slices.Equal(code[o], code[n]) }
 	knowsCode := func(o, _ *part) bool { return !slices.Contains(code[o], "") }
-	stage(sameID, sameName)
 	stage(sameSink, sameID, sameCode)
 	stage(sameSink, sameCode)
 	stage(sameSink)
+	stage(sameID, sameName)
 	stage(sameCode, knowsCode, m.sameMeaning)
 	stage(sameID, func(o, n *part) bool { return sameSink(o, n) || openEnded(o, n) })
 

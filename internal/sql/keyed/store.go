@@ -19,7 +19,7 @@ type Store struct {
 	edits   []edit
 	tallies []tallied
 	marked  []*Entry // since the last Commit
-	Copies  bool // values of rows have to be copied before they are kept
+	Copies  bool     // values of rows have to be copied before they are kept
 	buffer  []byte
 	free    box.Slab[value.Tally]
 	Ints    box.Ints // of counts and sums
