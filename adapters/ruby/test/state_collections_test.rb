@@ -40,7 +40,7 @@ class StateCollectionsTest < Minitest::Test
       @states.add_changes(change = [])
       return unless change[0]
 
-      @sent << JSON.parse(change[1].is_a?(Array) ? JSON.generate(change[1].last) : change[1].to_s)
+      @sent << JSON.parse(change[1].to_s)
       @kind ? @sent.last.each { |edit| apply(edit) } : @stored = @sent.last
     end
 

@@ -7,15 +7,13 @@ module Gstorm
   # Ruby reads the keys directly for **hash, so that gives String keys.
   class IndifferentHash < Hash
     alias stored? key?
-    alias stored []
-    alias store_as []=
-    private :stored?, :stored, :store_as
+    private :stored?
 
     # These two are written out, because JSON and handlers call them most.
-    def [](key) = stored(Symbol === key && !stored?(key) ? key.name : key)
+    def [](key) = super(key.is_a?(Symbol) && !stored?(key) ? key.name : key)
 
     def []=(key, value)
-      store_as(Symbol === key && !stored?(key) ? key.name : key, value)
+      super(key.is_a?(Symbol) && !stored?(key) ? key.name : key, value)
     end
 
     def store(key, value) = self[key] = value

@@ -14,7 +14,7 @@ module Gstorm
     # The tuple that is being handled, or nil.
     attr_accessor :tuple
 
-    # The KeyStates of that tuple, for a caller of answer that does not know them.
+    # The KeyStates of that tuple.
     attr_writer :states
 
     def initialize(outbox)
@@ -76,8 +76,8 @@ module Gstorm
 
     # Acks a tuple after its handler: see Outbox#answer. There is no lock, because this is called for each tuple. Instead each tuple has an
     # element in @texts, which comes last and says that it is complete, and two in @changes.
-    def answer(id, text, states = @states)
-      states.add_changes(@changes)
+    def answer(id, text)
+      @states.add_changes(@changes)
       add_timers if @timers
       is_next = id == @last + 1
       encode_plain if @plain && (text || @rows || !is_next || !@emits.empty?)
@@ -119,8 +119,7 @@ module Gstorm
       return texts if texts.all?(String)
       return texts.map { |text| text.is_a?(String) ? text : WireValues::PLAIN.generate(text) } unless texts.all?(Array)
 
-      text = WireValues::PLAIN.generate(texts)
-      [text.byteslice(1, text.bytesize - 2)]
+      [WireValues::PLAIN.generate(texts)[1...-1]]
     end
 
     # Moves @plain to the beginning of @rows.
@@ -131,8 +130,8 @@ module Gstorm
     end
 
     # Adds the last change of each value to a message, as JSON texts with a comma before each. The host applies a message as a whole, so it
-    # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value: an Integer, JSON text,
-    # an Array that is the whole change, or nil to delete. If nothing has changed, both are nil; if there are several changes, they are false and an Array of all elements.
+    # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value: an Integer or JSON text,
+    # or nil to delete. If nothing has changed, both are nil; if there are several changes, they are false and an Array of all elements.
     def put(batch, changes)
       last = Hash[*changes]
       last = Hash[*changes.each_slice(2).flat_map { |head, value| head == false ? value : [head, value] }] if last.key?(false)
@@ -141,24 +140,10 @@ module Gstorm
         timers, last = last.partition { |head, _| head.start_with?(TIMER) }
         batch.set_timers(timers.map { |head, value| change(head.delete_prefix(TIMER), value) }.join)
       end
-      batch.put(encoded_changes(last))
+      batch.put(last.map { |head, value| change(head, value) }.join)
     end
 
-    # Mostly one call encodes them all. last: pairs of the two elements.
-    def encoded_changes(last)
-      whole = last.values if last.is_a?(Hash) && !last.empty?
-      return last.map { |head, value| change(head, value) }.join unless whole&.all?(Array)
-
-      text = WireValues::PLAIN.generate(whole)
-      text.setbyte(0, ",".ord)
-      text.chop!
-    end
-
-    def change(head, value)
-      return ",#{WireValues::PLAIN.generate(value)}" if value.is_a?(Array)
-
-      value.nil? ? ",#{head}]" : ",#{head},#{value}]"
-    end
+    def change(head, value) = value.nil? ? ",#{head}]" : ",#{head},#{value}]"
 
     # Adds @timers to the changes of the tuple.
     def add_timers

@@ -12,10 +12,6 @@ module Gstorm
     # Precedes the name of a state in the values from the host.
     EXPIRES = "gstorm.expires."
 
-    # A record is a Hash with at most so many numbers, booleans and nils. A shallow copy of one can be encoded later, together with others.
-    RECORD_SIZE = 12
-    NO_PAIRS = [].freeze
-
     # A value from the host that State#load has not converted yet. That is done for a handler, so that an error only fails its tuple, and
     # because it needs the initial value.
     Unconverted = Struct.new(:data)
@@ -45,12 +41,11 @@ module Gstorm
       @key = key
       @json = json
       @values = values
-      @texts = [] # what the host has of values that handlers have read: JSON text, or the keys and values of a record
+      @texts = [] # what the host has, as JSON texts, of values that handlers have read
       @heads = []
       @defaults = nil # by number; most states have none
       @used = nil # the number of the first value that the current handler has assigned, or may have changed otherwise
-      @others = nil # the numbers of the other ones
-      @key_values = nil # the key as an Array, once a record needs that
+      @others = [] # the numbers of the other ones
     end
 
     # Takes the values that the host has, by name. fresh: see StateCache::FRESH.
@@ -77,7 +72,7 @@ module Gstorm
     # Returns a value. The block makes that of a new key. A handler can change an Array without assigning it, so its text is taken before.
     def read(number, &)
       value = @values[number]
-      if @used ? @used == number && IndifferentHash === value : @texts[number] && IndifferentHash === value # as below, but faster
+      if value.instance_of?(IndifferentHash) && (@used == number || @used.nil? && @texts[number]) # as below, but faster
         @used = number
         return value
       end
@@ -85,7 +80,7 @@ module Gstorm
       if value.nil?
         value = initial(number, yield)
       elsif !FIXED.include?(value.class) && !used?(number)
-        text = @texts[number] || (record?(number, value, IndifferentHash) ? value.flatten : @states[number].text(value))
+        text = @texts[number] || @states[number].text(value)
         write(number, value)
         @texts[number] = text
       end
@@ -102,7 +97,7 @@ module Gstorm
       if @used.nil?
         @used = number
       elsif !used?(number)
-        (@others ||= []) << number
+        @others << number
       end
       @texts[number] = nil
       @values[number] = value
@@ -112,13 +107,12 @@ module Gstorm
     def add_changes(list)
       number = @used or return list.push(nil, nil)
       @used = nil
-      return list.push(false, all_changes(number)) if @others
+      return list.push(false, all_changes(number)) unless @others.empty?
 
       value = @values[number]
-      return list.push(@heads[number] || head(number), value) if Integer === value && @states[number].bare
-      return if IndifferentHash === value && add_record(list, number, value)
-
-      if (text = @states[number].flat_text(value, @defaults&.[](number)))
+      if value.is_a?(Integer) && @states[number].bare
+        list.push(@heads[number] || head(number), value)
+      elsif (text = @states[number].flat_text(value, @defaults&.[](number)))
         text == @texts[number] ? list.push(nil, nil) : list.push(@heads[number] || head(number), @texts[number] = text)
       else
         list.push(*change(number) || [nil, nil])
@@ -140,10 +134,6 @@ module Gstorm
       return write(number, value) if value.is_a?(Integer)
 
       state = @states[number]
-      if record?(number, value, Hash) && !Defaults.any?(value) && !value.compare_by_identity? && value.keys.all?(String)
-        state.expect_no_defaults
-        return write(number, IndifferentHash[value])
-      end
       state.expect_defaults # the initial values of keys may differ
       defaults(number) { value }
       write(number, state.restorable(value, key, @defaults&.[](number)))
@@ -151,36 +141,11 @@ module Gstorm
       write(number, value)
     end
 
-    def used?(number) = number == @used || @others&.include?(number)
-
-    def record?(number, value, type)
-      value.instance_of?(type) && value.size <= RECORD_SIZE && @states[number].plain? && value.values.all? { |item| WireValues.plain_other?(item) }
-    end
-
-    # Is add_changes for an IndifferentHash. Returns false, and has added nothing, unless that is a record that needs no conversion.
-    def add_record(list, number, value)
-      return false unless value.size <= RECORD_SIZE && @states[number].restorable_hash?(value, @defaults && @defaults[number])
-
-      pairs = value.flatten
-      at = pairs.size
-      before = @texts[number]
-      before = NO_PAIRS if (changed = !(Array === before && before.size == at))
-      while (at -= 2) >= 0
-        name = pairs[at] or return false
-        return false unless name.equal?(before[at]) || (changed = name.instance_of?(String) && name.ascii_only?)
-        next if (item = pairs[at + 1]).equal?(before[at + 1])
-        return false unless (changed = Integer === item || WireValues.plain_other?(item))
-      end
-      return list.push(nil, nil) unless changed
-
-      @texts[number] = pairs
-      @key_values ||= @id.is_a?(String) ? [@id] : JSON.parse(@json) # handlers may change another key in place
-      list.push(@heads[number] || head(number), [@states[number].name, @key_values, Hash[value]]) # JSON is faster without a subclass
-    end
+    def used?(number) = number == @used || @others.include?(number)
 
     def all_changes(first)
       numbers = [first, *@others]
-      @others = nil
+      @others.clear
       numbers.flat_map { |number| change(number) || [] }
     end
 

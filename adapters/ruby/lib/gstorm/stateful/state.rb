@@ -67,23 +67,14 @@ module Gstorm
       @json.generate(@has_tags ? Tags.write(data) : data)
     end
 
-    # Whether JSON can write the plain parts of its values as they are.
-    def plain? = @bare && !@kind && !@has_tags
-
-    # Whether restorable would return a Hash as it is, as far as its keys and values are plain.
-    def restorable_hash?(hash, defaults)
-      return false unless @bare && !@has_tags && hash.instance_of?(IndifferentHash) && !hash.compare_by_identity?
-
-      defaults ? defaults.in?(hash) : hash.default.nil? && !hash.default_proc
-    end
-
     # Returns the JSON text of a Hash or Array of plain values that restorable would return as it is. Otherwise it returns nil, and the caller has
     # to use that and checked_text.
     def flat_text(value, defaults)
-      return unless plain?
+      return unless @bare && !@kind && !@has_tags
 
       if value.instance_of?(IndifferentHash)
-        return unless restorable_hash?(value, defaults) && value.keys.all?(String)
+        has_its_default = defaults ? defaults.in?(value) : value.default.nil? && value.default_proc.nil?
+        return unless has_its_default && !value.compare_by_identity? && value.keys.all?(String)
 
         items = value.values
         value = Hash[value] # JSON is faster for a Hash of no subclass
@@ -117,9 +108,6 @@ module Gstorm
 
     # Makes the next call of defaults look at its initial value.
     def expect_defaults = @has_defaults = true
-
-    # Must be called for an initial value without Defaults that defaults does not see.
-    def expect_no_defaults = @has_defaults = nil
 
     # Returns the value that data from JSON stands for. Raises a StateError if its class refuses it. key: see Stateful#key.
     def load(data, key, defaults)

@@ -134,14 +134,14 @@ module Gstorm
           states = @gstorm_cache.current(states) if states.forgotten
           @gstorm_states = states
           @gstorm_emitted = false
+          effects.states = states
           effects.tuple = tuple
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
           if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
-            effects.answer(id, nil, states)
+            effects.answer(id, nil)
             tuple.gstorm_settled = true
           else
-            effects.states = states
             gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
           end
         end
