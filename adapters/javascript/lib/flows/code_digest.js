@@ -86,7 +86,7 @@ function filesOf(file) {
 }
 
 /**
- * Returns where the parameters come from that a function captures: the calls of the helper in which it is written, or the list of a callback.
+ * Returns where the parameters come from that a function captures: the calls of the helper that has it, or the list of a callback.
  * @param {string} source of the function
  * @param {string} before the text of its file up to the end of its line
  * @param {string[]} files that may call the helper

@@ -259,7 +259,8 @@ class BlockCode:
             return block
         is_due, counters, totals = code.counting_parts()
         return code.function("counting", _COUNTING_BLOCK.format(
-            arguments=", ".join(arguments), steps="\n".join(code.only_counting(lines)), is_due=is_due, counters=counters, totals=totals))
+            arguments=", ".join(arguments), steps="\n".join(code.only_counting(lines)),
+            is_due=is_due, counters=counters, totals=totals))
 
 
 def last_function(steps: Sequence[Step]) -> Any:
@@ -504,7 +505,8 @@ class _Code:
             tuple_type = f"Tuple{self._steps}"
             self.names[tuple_type] = _tuple_type(self.fields, step, self.names["bolt"])
             values = [self._variable()]
-            self.line(f"{values[0]} = new({tuple_type}); {values[0]}._gostorm_row = [{', '.join(self.values)}]")  # faster than __init__
+            # This is faster than a call of __init__.
+            self.line(f"{values[0]} = new({tuple_type}); {values[0]}._gostorm_row = [{', '.join(self.values)}]")
         if names:
             values = [f"{name}={value}" if handler.needs_keyword(name) else value for name, value in zip(names, values)]
         return self._result(step, f"{function}({', '.join([*before, *values])})")

@@ -29,8 +29,8 @@ class WholeFrame(BatchFrame):
         super().__init__(full)
         self.is_running = False
         self._is_mine = is_mine
-        # For each call of finish the emits, and then the results. A tuple in place of the emits has the number of the handled tuple, and
-        # the plain values of its only emit. It is encoded together with others.
+        # For each call of finish the emits, and then the results. A tuple in place of the emits has the number of the handled
+        # tuple, and the plain values of its only emit. It is encoded together with others.
         self.finished: list[Any] = []
         self.finished_size = 0  # in characters
 
