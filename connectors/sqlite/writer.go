@@ -302,7 +302,8 @@ func explain(err error) error {
 		return broker.Permanent(err)
 	}
 	if strings.Contains(err.Error(), "ON CONFLICT clause does not match") { // it has no code of its own
-		return fmt.Errorf("%w: the table has another key than the sink: drop it, so that gstorm creates it again and a rebuild fills it", err)
+		return fmt.Errorf("%w: the table has another key than the sink: give the sink the table's key (PRIMARY KEY, or the option upsert). "+
+			"If gstorm has created the table for a former key, drop the table instead, and a rebuild fills a new one", err)
 	}
 	return err
 }

@@ -27,7 +27,7 @@ const (
 	prunedKey = `["pruned"]`
 	// pruneDelay is the time between two attempts to prune a sink.
 	pruneDelay = 2 * time.Second
-	// pruneAttempts is after how many failures a run gives up that would end by itself.
+	// pruneAttempts limits the attempts to prune a sink in a run with finite input.
 	pruneAttempts = 10
 )
 
@@ -119,10 +119,13 @@ func (g *gate) prepare(ctx context.Context) {
 	deleted, err := g.pruner.Prune(ctx, sinkTask, g.tuples)
 	g.pruned = err == nil
 	g.retryAt = time.Now().Add(pruneDelay)
+	if err != nil {
+		g.failures++
+	}
 	switch {
 	case deleted > 0 && err == nil:
 		log.Info("the rebuild has deleted the rows that the result no longer has", slog.Int64("rows", deleted))
-	case err != nil && ctx.Err() == nil && g.givesUp():
+	case err != nil && ctx.Err() == nil && g.failures >= pruneAttempts && g.hasFiniteInput():
 		cause := fmt.Errorf("the obsolete rows of %s can't be deleted, and the next run resumes the rebuild: %w", g.sink.ID, err)
 		g.Env.Fail(&task.FailedError{Component: g.sink.ID, Task: g.ID, Final: true, Cause: cause})
 	case err != nil && ctx.Err() == nil:
@@ -130,11 +133,10 @@ func (g *gate) prepare(ctx context.Context) {
 	}
 }
 
-// givesUp counts a failure to prune, and reports whether the run ends for it. A scheduled run must not wait for ever.
-func (g *gate) givesUp() bool {
+// hasFiniteInput reports whether the run ends by itself. Such a run is often scheduled, and must not wait for ever.
+func (g *gate) hasFiniteInput() bool {
 	goesOn := func(c plan.Component) bool { return c.Kind == gstorm.SpoutKind && !c.EndsWithFiles() }
-	g.failures++
-	return g.failures >= pruneAttempts && (g.Env.CatchUp || !slices.ContainsFunc(g.Env.Plan.Components, goesOn))
+	return g.Env.CatchUp || !slices.ContainsFunc(g.Env.Plan.Components, goesOn)
 }
 
 func (g *gate) typedSource() *gstorm.Source {

@@ -357,5 +357,8 @@ func (w *Env) takesValues(c *plan.Component) bool {
 func (w *Env) TakesBlocks(c *plan.Component) bool {
 	answersInTurn := (c.OnlyComputes() || c.OnlyKeepsState()) && Concurrency(c) == 1
 	runAllowsBlocks := w.Checkpoints != nil && w.Letters != nil && w.Manual == nil
-	return runAllowsBlocks && answersInTurn && (c.IsSQLFunction() || !w.takesValues(c))
+	if !runAllowsBlocks || !answersInTurn {
+		return false
+	}
+	return c.IsSQLFunction() || !w.takesValues(c)
 }

@@ -1,6 +1,7 @@
 package evolve
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -72,20 +73,17 @@ func (m *matching) pairStateless(o, n *part) {
 
 // pairFlowQueries pairs the queries that have functions of steps in either version. No later stage of the matching pairs what it leaves.
 func (m *matching) pairFlowQueries() {
-	code := map[*part][]string{}
-	for _, parts := range [][]*part{m.stored, m.fresh} {
-		for _, function := range parts {
-			if query := find(parts, lastStage(function.ID)); function.Code != nil && !function.Unused && query != nil {
-				code[query] = append(code[query], function.Code...)
-			}
-		}
-	}
+	code := codeOfQueries(m.stored)
+	maps.Copy(code, codeOfQueries(m.fresh))
 	isQuery := func(d *part) bool { return d.Kind == queryKind && !d.Unused && d.ID == lastStage(d.ID) }
 	unedited := m.uneditedQueries(func(d *part) bool { return isQuery(d) && code[d] == nil })
 	stage := func(tests ...test) {
 		m.unique(isQuery, func(o, n *part) bool {
-			hasSteps := (code[o] != nil || code[n] != nil) && !unedited[o] && !unedited[n]
-			return isQuery(n) && hasSteps && !slices.ContainsFunc(tests, func(passes test) bool { return !passes(o, n) })
+			hasFunctions, hasEqual := code[o] != nil || code[n] != nil, unedited[o] || unedited[n]
+			if !isQuery(n) || !hasFunctions || hasEqual {
+				return false
+			}
+			return !slices.ContainsFunc(tests, func(passes test) bool { return !passes(o, n) })
 		})
 	}
 	sameID := func(o, n *part) bool { return o.ID == n.ID }
@@ -111,12 +109,24 @@ func (m *matching) pairFlowQueries() {
 	}
 }
 
+// codeOfQueries returns the digests of the functions of steps, by the last stage of their query.
+func codeOfQueries(parts []*part) map[*part][]string {
+	code := map[*part][]string{}
+	for _, function := range parts {
+		if query := find(parts, lastStage(function.ID)); function.Code != nil && !function.Unused && query != nil {
+			code[query] = append(code[query], function.Code...)
+		}
+	}
+	return code
+}
+
 // uneditedQueries returns the queries of both versions that the other one has too, with the same result and sink.
 func (m *matching) uneditedQueries(among func(*part) bool) map[*part]bool {
 	found := map[*part]bool{}
 	for _, o := range m.stored {
 		for _, n := range m.fresh {
-			if among(o) && among(n) && overlap(o.Downstream, n.Downstream) && m.sameResult(o, n) {
+			shareSink := among(o) && among(n) && overlap(o.Downstream, n.Downstream)
+			if shareSink && m.sameResult(o, n) {
 				found[o], found[n] = true, true
 			}
 		}

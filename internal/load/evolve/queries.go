@@ -91,6 +91,11 @@ func describeQuery(p *plan.Plan, c *plan.Component) *query {
 	return q
 }
 
+// isFlowQuery reports whether a component is a stage of the query that computes a table of a flow.
+func isFlowQuery(c *plan.Component) bool {
+	return slices.ContainsFunc(plan.Names(c.Implementation.Options["sql"]), flowsql.IsOutput)
+}
+
 // sinkOf returns the sink of the query that has a stage, or nil. In a flow, that is the component to which a table goes.
 func sinkOf(p *plan.Plan, stage string) *plan.Component {
 	last := p.Component(lastStage(stage))
@@ -98,7 +103,7 @@ func sinkOf(p *plan.Plan, stage string) *plan.Component {
 		return nil
 	}
 	options := last.Implementation.Options
-	if !slices.ContainsFunc(plan.Names(options["sql"]), flowsql.IsOutput) {
+	if !isFlowQuery(last) {
 		return p.Component(resultName(stage) + ".sink")
 	}
 	for from := last; options[changeform.Option] == nil; {

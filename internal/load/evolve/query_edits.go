@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/state"
 )
@@ -69,8 +68,11 @@ func (d *deciding) hasNewTarget(o, n *part) bool {
 // queryEdit returns why the state of a query, or what it has written, does not fit the new version. It decides how the target is corrected.
 func (d *deciding) queryEdit(o, n *part) *difference {
 	differs := d.queryDifference(o, n)
-	if differs == nil {
-		differs = d.codeEdit(o)
+	switch edited := d.codeEdit(o); {
+	case differs == nil:
+		differs = edited
+	case edited != nil && differs.readable: // the flag that keeps the state accepts both
+		differs = &difference{differs.what + "; " + edited.what, true}
 	}
 	if differs != nil && !differs.readable {
 		return differs
@@ -96,10 +98,11 @@ func (d *deciding) codeEdit(query *part) *difference {
 	sameCode := func(was, is string) bool { return was == is || was == "" || is == "" }
 	for _, function := range d.stored {
 		next := d.next[function]
-		if next == nil || lastStage(function.ID) != query.ID || function.Code == nil || next.Code == nil {
+		if next == nil || lastStage(function.ID) != query.ID {
 			continue
 		}
-		if slices.EqualFunc(function.Code, next.Code, sameCode) {
+		bothHaveDigests := function.Code != nil && next.Code != nil
+		if !bothHaveDigests || slices.EqualFunc(function.Code, next.Code, sameCode) {
 			continue
 		}
 		which := "the function"
@@ -128,24 +131,28 @@ func (d *deciding) addedStage(o, n *part) string {
 // refuseQuery refuses the state of a query or view, and says what each choice does to the target.
 func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference) {
 	if d.onlyStoresLookupTables(o, n) {
-		d.refuse(from, s, "%s: %s. Add %s: it then loads its lookup tables again, and continues with the next event", o.ID, differs.what, flag(Reset, o.ID))
+		d.refuse(from, s, "%s: %s. Add %s: it then loads its lookup tables again, and continues with the next event. "+
+			"If the former version has stopped before its tables were loaded, run it once more first, because events wait in its state until then",
+			o.ID, differs.what, flag(Reset, o.ID))
 		return
 	}
 	last, name := find(d.fresh, lastStage(n.ID)), resultName(n.ID)
 	if n.Kind == viewKind {
 		last = queryOf(d.fresh, n)
 	}
-	namesake := d.version.Component(name)
-	namesSource := namesake != nil && namesake.Kind == gstorm.SpoutKind
-	if last == nil || last.ID != name+".sql" || find(d.fresh, name+".sql_2") != nil || namesSource {
+	isOnlyQuery := last != nil && last.ID == name+".sql" && find(d.fresh, name+".sql_2") == nil
+	if !isOnlyQuery || rebuildName(d.version, last.ID) != name {
 		name = n.ID
 	}
 	rebuilds, resets := "the rows in the sink stay, and new ones follow", "the rows in the sink stay, and new ones lack the input so far"
-	keeps := "the edit only applies from now on, so the sink mixes both versions if their results differ"
+	mixes := func(target string) string {
+		return "the edit only applies from now on, so the " + target + " mixes both versions if their results differ"
+	}
+	keeps := mixes("sink")
 	switch {
 	case last == nil:
 	case viewOf(d.fresh, last) != nil:
-		rebuilds, resets, keeps = "the view is corrected", "the view loses its rows", strings.Replace(keeps, "the sink", "the view", 1)
+		rebuilds, resets, keeps = "the view is corrected", "the view loses its rows", mixes("view")
 	case emitsChanges(last):
 		rebuilds, resets = "it emits no changes of that history, so those of a database since the former version has stopped are lost", ""
 		keeps = "no change is lost, but the next change of each row has the former version's row as old, with null for a new field"
@@ -169,22 +176,14 @@ func (d *deciding) refuseRivalChanges(o *part) {
 	if n == nil || n.Kind != queryKind || !emitsChanges(n) || d.forced[o] || sameName(o, n) {
 		return
 	}
+	code := codeOfQueries(d.fresh)
 	for _, rival := range d.fresh {
 		isNewChanges := d.former[rival] == nil && rival.Kind == queryKind && emitsChanges(rival)
-		if isNewChanges && overlap(o.Downstream, rival.Downstream) && d.sameResult(o, rival) && d.haveSameCode(n, rival) {
+		if isNewChanges && overlap(o.Downstream, rival.Downstream) && d.sameResult(o, rival) && slices.Equal(code[n], code[rival]) {
 			d.fail("the stored %s may be the changes at %s or those at %s: add %s if the former is the older one, otherwise %s. "+
 				"Flows that share one step changes need no flag", o.ID, n.of.At, rival.of.At, flag(Rename, o.ID+"="+n.ID), flag(Rename, o.ID+"="+rival.ID))
 		}
 	}
-}
-
-// haveSameCode reports whether the functions of two queries of the new version have the same digests.
-func (d *deciding) haveSameCode(a, b *part) bool {
-	code := map[string][]string{}
-	for _, function := range d.fresh {
-		code[lastStage(function.ID)] = append(code[lastStage(function.ID)], function.Code...)
-	}
-	return slices.Equal(code[a.ID], code[b.ID])
 }
 
 // onlyStoresLookupTables reports whether a reset of a query loses nothing, because all its state is loaded again from its sources.

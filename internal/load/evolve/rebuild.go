@@ -123,8 +123,9 @@ func (r *rebuilding) isOutput(id string) bool {
 func (r *rebuilding) named(name string) (ids []string, err error) {
 	p := r.version
 	c := cmp.Or(p.Component(name+".sink"), p.Component(name+gstorm.WriterSuffix), p.Component(name), p.Component(name+".sql"), p.Component(r.ids[name]))
+	namesFlow := c != nil && isFlowQuery(c) // steps inside other flows are views, whose generated names may equal its id
 	for _, reader := range p.Components {
-		if slices.Contains(r.traitsOf(reader.ID).Views, strings.ToLower(shortName(name))) {
+		if !namesFlow && slices.Contains(r.traitsOf(reader.ID).Views, strings.ToLower(shortName(name))) {
 			ids = append(ids, reader.ID)
 		}
 	}

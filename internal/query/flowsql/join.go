@@ -72,9 +72,14 @@ func (c *script) join(s *gstorm.TableStep, left, right *relation) *relation {
 	}
 	r := c.view(s, "SELECT %s FROM %s ON %s", strings.Join(items, ", "), joinedTables(s, left, right), strings.Join(conditions, " AND "))
 	r.origins, r.trustsKey = origins, r.key == nil && (left.trustsKey || right.trustsKey)
+	isInner := !isOuter && s.Options["left"] != true
 	findsOne := func(side int, in *relation) bool { return in.key != nil && containsAll(on[side], in.key) }
+	followsRight := isInner && findsOne(0, left) && right.key != nil && !findsOne(1, right)
 	switch {
-	case r.key != nil || !r.updating:
+	case !r.updating:
+	case followsRight: // the planner's key also has that of the left side
+		r.key = renamed(right.key, names[1])
+	case r.key != nil:
 	case findsOne(0, left) && findsOne(1, right):
 		r.key = on[0]
 	case !isOuter && findsOne(1, right) && left.key != nil:

@@ -40,6 +40,9 @@ const CLOCK = /\bDate\.now\(|\bnew Date\(\)/;
 /** @type {Map<string, Record<string, string>[]>} */
 const declarations = new Map();
 
+/** @type {Map<string, string[]>} */
+const projectFiles = new Map();
+
 const LARGEST_FILE = 1 << 20;
 
 /**
@@ -80,8 +83,11 @@ function declarationsFor(file) {
  * @param {string} file
  */
 function filesOf(file) {
+  const known = projectFiles.get(file);
+  if (known) return known;
   const files = new Set([file]);
   for (const each of files) for (const [, name] of read(each).matchAll(RELATIVE_IMPORT)) files.add(imported(each, name));
+  projectFiles.set(file, [...files]);
   return [...files];
 }
 

@@ -8,7 +8,10 @@ module Gstorm
     # Matches at each line that defines a method, module, class or constant. Its text has the following lines that are indented more.
     DEFINITION = /^(?=(([ \t]*)(?:def (?:self\.)?(\w+)|(?:module|class) (?:\w+::)*(\w+)|([A-Z]\w*) = ).*(?:\n\2[ \t].*|\n(?=\r?\n)|\n\r)*))/
 
+    # Matches a path, relative to the project, of code that a package manager has installed.
     INSTALLED = %r{(\A|/)(vendor|gems|ruby|\.[^/]+)/}
+
+    # The directory of this library, which may lie inside the project.
     LIBRARY = File.join(File.dirname(__FILE__, 3), "")
 
     # Returns the keys code and reads_clock of a step; none if the text is not known. Whitespace and lines with only a comment do not count.
