@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/sql/keyed"
@@ -18,7 +19,7 @@ func (in *Input) position() []byte {
 	return value.AppendKey(in.Order, in.Value)
 }
 
-// Keeps reports whether an integer or a typed string leaves the minimum or maximum so far as it is, as most do. false also means that it is not known.
+// Keeps reports whether an integer, a time or a typed string leaves the minimum or maximum so far as it is, as most do. false also means that it is not known.
 func (p Pick) Keeps(accumulator, v any) bool {
 	row, _ := accumulator.([]any)
 	if len(row) == 0 || p.Positional {
@@ -26,13 +27,21 @@ func (p Pick) Keeps(accumulator, v any) bool {
 	}
 	switch v := v.(type) {
 	case int64:
-		best, both := row[0].(int64)
-		return both && (v == best || v < best == p.Last)
+		return isNoBetter(v, row[0], p.Last)
+	case value.Date:
+		return isNoBetter(v, row[0], p.Last)
+	case value.Timestamp:
+		return isNoBetter(v, row[0], p.Last)
 	case string:
-		best, both := row[0].(string)
-		return both && !p.Untyped && (v == best || v < best == p.Last)
+		return !p.Untyped && isNoBetter(v, row[0], p.Last)
 	}
 	return false
+}
+
+// isNoBetter reports whether best has the type of v, and stays the minimum, or with highest the maximum.
+func isNoBetter[T cmp.Ordered](v T, best any, highest bool) bool {
+	other, sameType := best.(T)
+	return sameType && (v == other || v < other == highest)
 }
 
 // Add implements Function.

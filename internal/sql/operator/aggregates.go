@@ -198,14 +198,22 @@ func (a *Aggregates) shareValues() {
 // countsOnce counts a value of DISTINCT, and reports whether it is the first one added or the last one retracted.
 func (a *Aggregates) countsOnce(in *aggregate.Input) bool {
 	switch {
-	case a.Retracts:
-		return a.Values.Count(string(a.ownKey(in)), value.Row{}, in.Sign) == int64(max(in.Sign, 0))
+	case a.Retracts && in.Sign < 0:
+		return a.Values.Count(string(a.ownKey(in)), value.Row{}, in.Sign) == 0
+	case a.Retracts: // most values are new, and then need one search
+		e := keyed.NewEntry(a.ownKey(in), once)
+		old := a.Values.PutEntry(e.Key, e)
+		if old != nil {
+			e.Row = value.Row{old.Value()[0].(int64) + 1, once[1]}
+		}
+		return old == nil
 	case a.Values.Len() > 0 && a.Values.Find(a.ownKey(in)) != nil: // state of the older form also has the values of sharing calls there
 		return false
 	case a.seen != nil && a.bits[in.Number] != 0:
 		return a.seesFirst(in, a.bits[in.Number])
 	}
-	a.Values.Put(string(a.ownKey(in)), once)
+	e := keyed.NewEntry(a.ownKey(in), once)
+	a.Values.PutEntry(e.Key, e)
 	return true
 }
 

@@ -104,6 +104,10 @@ func same(a, b any) bool {
 		if y, is := b.(int64); is {
 			return x == y
 		}
+	case value.Date:
+		if y, is := b.(value.Date); is {
+			return x == y
+		}
 	case value.Timestamp:
 		if y, is := b.(value.Timestamp); is {
 			return x == y

@@ -63,6 +63,13 @@ func (g *Group) tune() {
 		g.Values.Unordered()
 		g.shareValues()
 	}
+	isNoSum := func(a Aggregate) bool {
+		_, isSum := a.Function.(aggregate.Sums)
+		return !isSum
+	}
+	if g.Retracts && !slices.ContainsFunc(g.List, isNoSum) { // the table only has the values of DISTINCT, and is only scanned by whole groups
+		g.Values.Partition(len(g.Key))
+	}
 }
 
 func (g *Group) check(_ int, row value.Row) {

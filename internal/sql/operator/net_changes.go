@@ -56,6 +56,7 @@ type pacer struct {
 	Pace
 	work             int64 // since it was last accounted for
 	defers, flushing bool
+	hasTime          bool  // there was an Advance
 	active           bool  // there was input since the last Advance
 	input            int64 // the time of the last Advance after input
 	spent            int64 // up to which time promptWork is used up
@@ -80,7 +81,10 @@ func (p *pacer) noteInput(now int64) {
 // beginFlush decides whether the current Advance flushes. anyTask is that of Shard.Sweep, or nil.
 func (f *Flow) beginFlush(anyTask func(bool) bool) {
 	c, p := f.context, &f.context.pacer
-	if p.active {
+	if !p.hasTime && p.Nets && !p.Prompt { // the rows so far had no time, or that of the last run
+		p.ready = c.Now + p.Interval
+	}
+	if p.hasTime = true; p.active {
 		p.active, p.input = false, c.Now
 	}
 	isQuiet, hasRested := c.Now-p.input >= p.Quiet, p.Interval > 0 && c.Now >= p.ready

@@ -208,7 +208,7 @@ func (l *Latest) Apply(c *Context, _ int, changes []Change) (result []Change) {
 		}
 		if change.Sign > 0 {
 			arrival := timeKey(c.Next())
-			l.Rows.Put(key+arrival, change.Row)
+			l.Rows.Put(key+arrival, l.Rows.Store.Own(change.Row).([]any))
 			l.Arrivals.Put(whole+arrival, value.Row{})
 		} else if found, row := l.Arrivals.First(whole); row != nil {
 			l.Arrivals.Put(found, nil)

@@ -103,7 +103,7 @@ func (n *Node) inputsAreTransient() bool {
 // keepsValues reports whether the operator of a node may keep values of its input in its tables, without a copy by Store.Own.
 func (n *Node) keepsValues() bool {
 	switch o := n.Operator.(type) {
-	case *Project, *Map, *ViewRows, *Calls, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join, *Group, *Panes, *Sessions, *Final, *CurrentTime:
+	case *Project, *Map, *ViewRows, *Calls, *Expand, *Windows, *Filter, *Check, Pass, *Values, *Join, *Group, *Panes, *Sessions, *Final, *CurrentTime, *Latest:
 		return false
 	case *Top:
 		return !o.Rows.Packs

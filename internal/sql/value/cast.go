@@ -12,6 +12,7 @@ import (
 
 	"github.com/cockroachdb/apd/v3"
 
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
@@ -51,6 +52,9 @@ func Cast(v any, to *Type) any {
 		}
 		return String(v)
 	case DateKind:
+		if t, is := v.(Timestamp); is {
+			return boxedDate(Date(Floor(int64(t), Day) / Day))
+		}
 		return toDate(v)
 	case TimestampKind:
 		if t, is := v.(Timestamp); is && int64(t)%int64(max(to.Precision, 1)) == 0 {
@@ -140,6 +144,24 @@ func exactNumber(text string) any {
 
 // toDate converts a time, a string or a number. A string has the date that it shows, whatever its offset is. Eight digits are year, month and day, as in ISO 8601. Fewer are neither that nor a time since
 // 1970 that anybody means, and fourteen are more likely a date with a time than milliseconds after the year 2286.
+// usualDates has the days of the years 2000 to 2044. Their values need no allocation, and equal ones share their memory.
+var usualDates = func() (days [1 << 14]Date) {
+	for i := range days {
+		days[i] = firstUsualDate + Date(i)
+	}
+	return days
+}()
+
+const firstUsualDate Date = 10957
+
+// boxedDate returns any(d).
+func boxedDate(d Date) any {
+	if i := uint64(d - firstUsualDate); i < uint64(len(usualDates)) {
+		return box.Int(&usualDates[i])
+	}
+	return d
+}
+
 func toDate(v any) Date {
 	if text, isText := v.(string); isText && LooksLikeTime(text) {
 		ToTimestamp(text) // it fails unless the whole text is a time

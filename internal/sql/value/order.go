@@ -28,6 +28,10 @@ func Compare(a, b any) int {
 		if y, is := b.(Timestamp); is {
 			return cmp.Compare(x, y)
 		}
+	case Date:
+		if y, is := b.(Date); is {
+			return cmp.Compare(x, y)
+		}
 	}
 	if x, is := smallNumber(a); is {
 		if y, is := smallNumber(b); is {
@@ -98,7 +102,7 @@ func AppendKey(dst []byte, v any) []byte {
 	case Timestamp:
 		return AppendInt(append(dst, keyTime), int64(v))
 	case Date:
-		return AppendInt(append(dst, keyTime), int64(ToTimestamp(v)))
+		return AppendInt(append(dst, keyTime), int64(v*Day))
 	case Clock:
 		return AppendInt(append(dst, keyClock), int64(v))
 	case Interval:

@@ -30,6 +30,9 @@ type Ints struct {
 
 // Boxed returns any(n).
 func Boxed[T ~int64](s *Ints, n T) any {
+	if uint64(n) < 256 { // the runtime has a table of these, which stays in the CPU's cache
+		return n
+	}
 	if s.used%8 == 0 {
 		s.block = new([8]int64)
 	}
