@@ -14,7 +14,7 @@ import (
 // Settle replaces the queries and scripts of a topology by components, and returns the errors in them, and warnings. It is called after ReplaceSpouts and
 // before SettleBuiltins.
 func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
-	flowsql.PrepareSources(t, builtins)
+	problems = flowsql.PrepareSources(t, builtins)
 	var waiting []waitingQuery
 	for _, written := range t.Queries {
 		q, err := Parse(written.Text)

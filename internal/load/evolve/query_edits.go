@@ -131,9 +131,15 @@ func (d *deciding) addedStage(o, n *part) string {
 // refuseQuery refuses the state of a query or view, and says what each choice does to the target.
 func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference) {
 	if d.onlyStoresLookupTables(o, n) {
+		var resets []string
+		for _, stage := range d.stored {
+			if stage.Kind == queryKind && stage.keeps() && !stage.Unused && lastStage(stage.ID) == lastStage(o.ID) {
+				resets = append(resets, flag(Reset, stage.ID))
+			}
+		}
 		d.refuse(from, s, "%s: %s. Add %s: it then loads its lookup tables again, and continues with the next event. "+
 			"If the former version has stopped before its tables were loaded, run it once more first, because events wait in its state until then",
-			o.ID, differs.what, flag(Reset, o.ID))
+			o.ID, differs.what, strings.Join(resets, " "))
 		return
 	}
 	last, name := find(d.fresh, lastStage(n.ID)), resultName(n.ID)

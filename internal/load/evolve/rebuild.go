@@ -245,6 +245,18 @@ func (r *rebuilding) findTableConsumers() {
 			r.branch[c.ID] = false
 		}
 	}
+	for _, c := range r.version.Components { // a lookup then gets its table from the earlier stage that loads it
+		stage, function := splitCall(c.ID)
+		if function != "" && r.onlyLoadsTables(stage) && r.onlyLoadsTables(r.edgesFrom(c.ID)[0].To) {
+			r.branch[c.ID] = false
+		}
+	}
+}
+
+// onlyLoadsTables reports whether a bolt is in the branch without getting the history of its events.
+func (r *rebuilding) onlyLoadsTables(id string) bool {
+	getsAllHistory, isMember := r.branch[id]
+	return isMember && !getsAllHistory
 }
 
 // begin plans the rebuild of the branch.
@@ -256,7 +268,7 @@ func (r *rebuilding) begin() {
 	}
 	r.rebuild, r.begins = r.spec, true
 	for _, id := range r.spec.Branch {
-		if !r.branch[id] {
+		if _, function := splitCall(id); !r.branch[id] && function == "" {
 			r.spec.Names = append(r.spec.Names, rebuildName(r.version, id))
 		}
 		r.spec.Digests[id] = r.digestOf(id)

@@ -27,8 +27,8 @@ func DeclaredKey(t *gstorm.Topology, id string) []string {
 }
 
 // PrepareSources gives each built-in spout that is read as a table the options by which it emits all rows, and all their changes.
-// It is called before Compile.
-func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) {
+// It is called before Compile, and returns the errors in those options.
+func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	t.Tables = slices.Clone(t.Tables)
 	for _, s := range t.Tables {
 		if s.Op != "table" {
@@ -45,8 +45,10 @@ func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) {
 		}
 		switch {
 		case options["envelope"] != nil:
+			problems = append(problems, checkOperationColumn(c, "change_fields")...)
 			addNames(options, "change_fields", rowkind.Operation, rowkind.SnapshotRow)
 		case trait.OfSpout(c.Implementation.Name).Has(trait.Captures):
+			problems = append(problems, checkOperationColumn(c, "metadata")...)
 			setDefault(options, "start", "first") // a table has the rows that were there before, too
 			addNames(options, "metadata", rowkind.Operation, rowkind.TruncatedPartition, rowkind.SnapshotRow)
 		case c.Implementation.Name == "kafka" && (len(s.Fields) == 1 || options["key_format"] == "json"):
@@ -59,6 +61,22 @@ func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) {
 		setDefault(options, "primary_key", []string(s.Fields))
 		c.Config = gstorm.Config{gstorm.TimeOptional: true}.Merge(c.Config) // a delete has only its key
 	}
+	return problems
+}
+
+// checkOperationColumn refuses a column of a database that the field operation would replace. option lists the spout's fields that are no columns.
+func checkOperationColumn(spout *gstorm.Component, option string) gstorm.Problems {
+	options := spout.Implementation.Options
+	_, isTyped := typed.InOption(options[gstorm.TypesOption])[rowkind.Operation]
+	isDeclared := isTyped || slices.Contains(plan.Names(options["fields"]), rowkind.Operation)
+	if !isDeclared || slices.Contains(plan.Names(options[option]), rowkind.Operation) {
+		return nil
+	}
+	return gstorm.Problems{{
+		Severity: gstorm.Error, At: spout.At,
+		Message: fmt.Sprintf("table: the column operation of %s can't be a field, because that field marks the deletes of a table", spout.ID),
+		Hint:    "leave it out, or read the spout without types and give the column another name with map before table",
+	}}
 }
 
 func setDefault(options map[string]any, name string, value any) {

@@ -21,7 +21,7 @@ type Traits struct {
 	Delays   bool     // rows wait for the watermark, or for later rows
 	// TimedByInput says that other rows decide at which watermark a result is emitted.
 	TimedByInput bool
-	// OnlyLooksUp says that its whole state is the current rows of tables that it looks up.
+	// OnlyLooksUp says that the whole state of its query is the current rows of tables that it looks up, or what functions make of these.
 	OnlyLooksUp bool
 	// Views has the names of the views that it reads, in lower case. It computes their rows itself.
 	Views []string
@@ -85,21 +85,15 @@ func traitsOf(statements []string, number int) (t Traits) {
 	if t.Updating && p.Key != nil {
 		t.Key = append([]string{}, keyNames(p)...)
 	}
-	endless := slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table == nil || !in.Table.Bounded })
-	for _, in := range stage.Inputs {
-		var input InputTraits
-		if table := in.Table; table != nil {
-			input = InputTraits{Changes: table.Changes, Whole: table.Changes || table.Bounded && (endless || table.Key != nil)}
-		}
-		t.Inputs = append(t.Inputs, input)
-	}
+	t.Inputs = inputTraits(stage)
 	for used := range p.Used {
 		if view, isView := used.(*syntax.View); isView {
 			t.Views = append(t.Views, strings.ToLower(view.Name.Text))
 		}
 	}
 	t.add(stage.Root)
-	t.OnlyLooksUp = !t.Updating && onlyLooksUp(stage.Root, t.Inputs, false)
+	last := p.Stages[len(p.Stages)-1]
+	t.OnlyLooksUp = !p.Updating && onlyLooksUp(p, last, last.Root, false)
 	if t.Volatile == nil && (p.Ticks || p.UsesClock) {
 		t.Volatile = []string{"reads the processing time, which is that of the rebuild for all history"}
 	}
@@ -107,19 +101,41 @@ func traitsOf(statements []string, number int) (t Traits) {
 	return t
 }
 
-// onlyLooksUp reports whether a node and those before it store nothing but inputs that are whole tables. isLookedUp says that a lookup stores its rows.
-func onlyLooksUp(n *operator.Node, inputs []InputTraits, isLookedUp bool) bool {
-	lookup, isLookup := n.Operator.(*operator.Lookup)
-	_, isUpserts := n.Operator.(*operator.Upserts)
-	switch {
-	case isLookup && !lookup.Versioned && !isLookedUp:
-		return onlyLooksUp(n.Inputs[0], inputs, false) && onlyLooksUp(n.Inputs[1], inputs, true)
-	case n.Kind().Stateful() && (!isUpserts || !isLookedUp):
-		return false
-	case len(n.Inputs) == 0 && n.Source >= 0:
-		return !isLookedUp || inputs[n.Source].Whole
+func inputTraits(stage *planner.Stage) (inputs []InputTraits) {
+	endless := slices.ContainsFunc(stage.Inputs, func(in planner.Input) bool { return in.Table == nil || !in.Table.Bounded })
+	for _, in := range stage.Inputs {
+		var input InputTraits
+		if table := in.Table; table != nil {
+			input = InputTraits{Changes: table.Changes, Whole: table.Changes || table.Bounded && (endless || table.Key != nil)}
+		}
+		inputs = append(inputs, input)
 	}
-	return !slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return !onlyLooksUp(input, inputs, isLookedUp) })
+	return inputs
+}
+
+// onlyLooksUp reports whether a node of a stage, and those before it, store nothing but inputs that are whole tables. isLookedUp says that
+// a lookup stores its rows.
+func onlyLooksUp(p *planner.Plan, stage *planner.Stage, n *operator.Node, isLookedUp bool) bool {
+	switch step := n.Operator.(type) {
+	case *operator.Lookup:
+		isPlain := !step.Versioned && !isLookedUp
+		return isPlain && onlyLooksUp(p, stage, n.Inputs[0], false) && onlyLooksUp(p, stage, n.Inputs[1], true)
+	case *operator.Upserts, *operator.Calls, *operator.Results:
+		if !isLookedUp {
+			return false
+		}
+	default:
+		if n.Kind().Stateful() {
+			return false
+		}
+	}
+	if len(n.Inputs) == 0 && n.Source >= 0 {
+		if in := stage.Inputs[n.Source]; in.Table == nil && in.View == "" {
+			return onlyLooksUp(p, p.Stages[in.Stage], p.Stages[in.Stage].Root, isLookedUp)
+		}
+		return !isLookedUp || inputTraits(stage)[n.Source].Whole
+	}
+	return !slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return !onlyLooksUp(p, stage, input, isLookedUp) })
 }
 
 // add adds the traits of a node and its inputs.

@@ -6,7 +6,7 @@ module Gstorm
     CLOCK = /\b(Time|Date|DateTime)(\.zone)?\.(now|today|current|yesterday|tomorrow)\b|\.(ago|from_now|past\?|future\?|today\?)/
 
     # Matches at each line that defines a method, module, class or constant. Its text has the following lines that are indented more.
-    DEFINITION = /^(?=(([ \t]*)(?:def (?:self\.)?(\w+)|(?:module|class) (?:\w+::)*(\w+)|([A-Z]\w*) = ).*(?:\n\2[ \t].*|\n(?=\r?\n)|\n\r)*))/
+    DEFINITION = /^(?=(([ \t]*)(?:(?:private |class [\w:]+; *)?def (?:self\.)?(\w+)|(?:module|class) (?:\w+::)*(\w+)|([A-Z]\w*) = ).*(?:\n\2[ \t].*|\n(?=\r?\n)|\n\r)*))/
 
     # Matches a path, relative to the project, of code that a package manager has installed.
     INSTALLED = %r{(\A|/)(vendor|gems|ruby|\.[^/]+)/}
@@ -24,6 +24,7 @@ module Gstorm
       values = values_in(text, block)
       values += settings_in(text, block, values.grep(Module))
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values.select { |value| plain?(value) }.map(&:inspect)]
+      parts += values.grep(Hash).map(&:default).select { |default| plain?(default) }.map(&:inspect)
       parts += (values.grep(Proc) - callers - [block]).filter_map { |inner| of(inner, nil, [block, *callers])["code"] }
       parts += text.scan(/\b[A-Z][A-Z\d_]+\b/).map { |name| ENV.fetch(name, "") } if text.match?(/\bENV\b/)
       parts += [1, 7].map { |month| Time.local(2020, month).utc_offset.to_s } if text.match?(/\.(getlocal|localtime)\b/)
