@@ -104,6 +104,10 @@ func same(a, b any) bool {
 		if y, is := b.(int64); is {
 			return x == y
 		}
+	case *value.Decimal:
+		if y, is := b.(*value.Decimal); is {
+			return value.Compare(x, y) == 0
+		}
 	case value.Date:
 		if y, is := b.(value.Date); is {
 			return x == y

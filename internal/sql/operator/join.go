@@ -187,15 +187,15 @@ func (j *Join) change(c *Context, result []Change, side int, key string, change 
 	prefix := len(j.own)
 	j.place(prefix, change.Row, j.Retracts[side])
 	if change.Sign < 0 {
-		old := rows.Get(string(j.own))
+		old := rows.Find(j.own)
 		if old == nil && prefix > len(key) { // it may have been stored without an order
 			j.place(len(key), change.Row, true)
-			old = rows.Get(string(j.own))
+			old = rows.Find(j.own)
 		}
 		if old == nil {
 			return result // it has expired
 		}
-		count = old[joinCount].(int64) - 1
+		count = countOf(old) - 1
 	}
 	var partners int64
 	for _, r := range meets {
@@ -225,6 +225,16 @@ func (j *Join) change(c *Context, result []Change, side int, key string, change 
 		j.store(rows, old[joinCount].(int64)+1, partners)
 	}
 	return result
+}
+
+// countOf returns how often the row of an entry of Join.Rows is there, without decoding the row.
+func countOf(e *keyed.Entry) int64 {
+	if e.Row != nil {
+		return e.Row[joinCount].(int64)
+	}
+	view := value.ViewOf(e.Packed)
+	view.Row()
+	return view.Int()
 }
 
 // store writes the entry of the current row, and returns its key and the entry that it replaces.

@@ -16,13 +16,27 @@ const mostScratch = 1024
 type scratch[T any] struct {
 	block []T
 	used  int
+	// full has the blocks that the current step has used up, and spare those of the step before. Large steps follow each other in a flush.
+	full, spare [][]T
 }
 
 func (s *scratch[T]) take(n int) []T {
 	if s.used += n; s.used > len(s.block) || s.block == nil {
-		s.block, s.used = make([]T, max(n, min(2*len(s.block)+n, mostScratch))), n
+		s.nextBlock(n)
 	}
 	return s.block[s.used-n : s.used : s.used]
+}
+
+// nextBlock begins a block, of which n elements are used.
+func (s *scratch[T]) nextBlock(n int) {
+	if len(s.block) == mostScratch && !box.Poisons {
+		s.full = append(s.full, s.block)
+	}
+	if s.used = n; len(s.spare) > 0 && n <= mostScratch {
+		s.block, s.spare = s.spare[0], s.spare[1:]
+		return
+	}
+	s.block = make([]T, max(n, min(2*len(s.block)+n, mostScratch)))
 }
 
 // reset ends the life of the slices. With box.Poisons, values become box.PoisonText, and other elements zero.
@@ -33,6 +47,9 @@ func (s *scratch[T]) reset() {
 	}
 	if s.used = 0; len(s.block) > mostScratch {
 		s.block = nil
+	}
+	if s.full != nil || s.spare != nil {
+		s.full, s.spare = nil, s.full
 	}
 }
 
