@@ -87,6 +87,8 @@ type changes struct {
 	loadedAt pglogrepl.LSN // the end of the log when the run began
 	loaded   bool          // Receive has said so
 
+	warnedOfGoneRow bool // see reselect
+
 	published map[uint32]*published
 	begun     pglogrepl.BeginMessage
 	number    int

@@ -95,6 +95,10 @@ func (c *changes) reselect(ctx context.Context, p *published, r *record) error {
 	row, err := one(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s WHERE (%s) = %s", quoteAll(namesOf(columns)...), p.root.name, quoteAll(namesOf(p.root.key)...), p.root.keyParameters(0)), key...)
 	if row != nil {
 		r.columns, r.values, r.unchanged = append(r.columns, columns...), append(r.values, row...), nil
+	} else if err == nil && !c.warnedOfGoneRow {
+		c.warnedOfGoneRow = true
+		c.task.Logger.Warn("an update lacks long values that it has left unchanged, and its row was deleted since, so they are null until that delete",
+			"table", p.root.name, "columns", r.unchanged, "fix", "ALTER TABLE "+p.root.name+" REPLICA IDENTITY FULL")
 	}
 	return err
 }

@@ -30,7 +30,8 @@ func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []str
 		case slices.Contains(s.Former, table):
 			task.Logger.Warn("the table is captured again, and a copy keeps the rows that were deleted in between", slog.String("table", table), fix)
 		case widened && slices.Contains(s.Tables, table):
-			task.Logger.Warn("the option fields has new columns, which the rows that were emitted before lack", slog.String("table", table), fix)
+			task.Logger.Warn("the option fields has new columns, which the rows that were emitted before lack. That only concerns a copy, and no query or table of a flow",
+				slog.String("table", table), fix)
 		}
 	}
 	return next

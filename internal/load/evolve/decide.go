@@ -23,6 +23,8 @@ type deciding struct {
 	live    bool
 	filled  map[ref]bool // the new states that get stored values, or have a row already
 	unused  []*part      // for the next description
+
+	refusedQueries [][]refusedStage // see refuseQuery
 }
 
 // decide returns a plan without its description, and the parts of that.
@@ -64,6 +66,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 		d.warnOfSkippedSteps(o)
 		d.refuseRivalChanges(o)
 	}
+	d.explainRefusedQueries()
 	d.addNew()
 	d.Warnings = append(d.Warnings, twins(fresh)...)
 	slices.SortStableFunc(d.Rows, func(a, b Row) int { return strings.Compare(a.State, b.State) })

@@ -69,7 +69,7 @@ type part struct {
 	// The meaning of its state.
 	Target     string          `json:"target,omitempty"`  // what a built-in spout reads, or a sink writes
 	Group      string          `json:"group,omitempty"`   // the name under which a server knows a built-in spout
-	Earlier    string          `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began
+	Earlier    string          `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began, or the last other one of a query
 	Columns    []string        `json:"columns,omitempty"` // of a spout that reads its fields by position
 	Offsets    bool            `json:"offsets,omitempty"`
 	Key        []string        `json:"key,omitempty"`       // the fields whose values begin its keys, in that order

@@ -37,22 +37,30 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 			r.warnOfNewStep(n)
 		}
 		if row.Plan == IsNew {
-			r.warnOfReturn(n)
+			r.checkReturn(n, edits)
 			r.refuseOverwrite(n)
 		}
 	}
 }
 
-// warnOfReturn names a query that starts empty, although an earlier one has written its sink.
-func (r *rebuilding) warnOfReturn(n *part) {
+// checkReturn refuses a flow that starts empty, although an earlier one has written its sink. Released SQL could do that, so it gets a warning.
+func (r *rebuilding) checkReturn(n *part, edits []edit) {
 	if n.Query == nil || n.Query.Target == "" || n.ID != lastStage(n.ID) || r.branch[n.ID] || !n.Query.Plan.Updating {
 		return
 	}
-	hasWritten := func(o *part) bool { return o.Query != nil && o.Query.Target == n.Query.Target }
-	if slices.ContainsFunc(r.inv.storedParts(r.parts), hasWritten) {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the sink of %s has rows of an earlier version, and keeps those that the result lacks now: %s deletes them",
-			n.ID, rebuildChoice(rebuildName(r.version, n.ID))))
+	stored := r.inv.storedParts(r.parts)
+	i := slices.IndexFunc(stored, func(o *part) bool { return o.Query != nil && o.Query.Target == n.Query.Target })
+	if i < 0 {
+		return
 	}
+	problem := fmt.Sprintf("the sink of %s has rows of an earlier version, and keeps those that the result lacks now: %s deletes them",
+		n.ID, rebuildChoice(rebuildName(r.version, n.ID)))
+	isDropped := slices.ContainsFunc(edits, func(e edit) bool { return e.verb == Drop && lastStage(e.from.component) == lastStage(stored[i].ID) })
+	if isFlowQuery(n.of) && stored[i].Unused && !isDropped {
+		r.refuse("%s. To keep them, add %s", problem, flag(Drop, lastStage(stored[i].ID)))
+		return
+	}
+	r.Warnings = append(r.Warnings, problem)
 }
 
 // refuseOverwrite refuses a new table in a file that would replace the rows which a sink has appended there by only those of new input.

@@ -211,7 +211,7 @@ func (m *matching) queryDifference(o, n *part) *difference {
 	if u == nil {
 		return &difference{"its text has changed, and an older gstorm has stored its state without a plan. To keep the state, run the unedited query once with this gstorm, and edit it then", false}
 	}
-	changes := slices.Clone(u.Changes)
+	changes, swapsTables := slices.Clone(u.Changes), false
 	otherSource := func(was, is string) {
 		changes = append(changes, fmt.Sprintf("FROM has changed: was %s, is %s", was, is))
 	}
@@ -219,6 +219,7 @@ func (m *matching) queryDifference(o, n *part) *difference {
 		for i, was := range before {
 			if is := now[i]; !m.sameTable(was, is) {
 				otherSource(was.String(), is.String())
+				swapsTables = swapsTables || slices.ContainsFunc(before, func(other table) bool { return m.sameTable(other, is) })
 			}
 		}
 	} else if !m.sameSources(o.Sources, n.Sources) {
@@ -236,7 +237,10 @@ func (m *matching) queryDifference(o, n *part) *difference {
 	if changes == nil {
 		return nil
 	}
-	return &difference{strings.Join(changes, "; "), !u.Unreadable}
+	stateful := u.From.Plan.Root.Nodes(logical.Kind.Stateful)
+	mixesTables := len(stateful) == 1 && stateful[0].Kind == logical.Aggregate
+	meetsOtherRows := swapsTables && !mixesTables // the changes of one table would meet the stored rows of another
+	return &difference{strings.Join(changes, "; "), !u.Unreadable && !meetsOtherRows}
 }
 
 // functionsOf returns the user's functions that a stage calls before it, by their names in the code.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/state"
 )
@@ -74,6 +75,9 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 	case edited != nil && differs.readable: // the flag that keeps the state accepts both
 		differs = &difference{differs.what + "; " + edited.what, true}
 	}
+	if differs == nil && returnsToFlow(o, n) {
+		return &difference{"it is used again, and lacks the changes of the time in which it was not", false}
+	}
 	if differs != nil && !differs.readable {
 		return differs
 	}
@@ -84,6 +88,9 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 	if why == "" && d.mayKeepObsoleteRows(o, n) {
 		why = "its result has changed, and its new target may be the former one, which would keep obsolete rows"
 	}
+	if why == "" && returnsToTarget(o, n) && isFlowQuery(n.of) {
+		why = "it has written its new target before, which would keep the rows that were deleted in between"
+	}
 	switch {
 	case why == "", differs != nil && readable:
 		return differs
@@ -91,6 +98,14 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 		why = differs.what + "; " + why
 	}
 	return &difference{why, readable}
+}
+
+// returnsToFlow reports whether a flow gets the state of its tables back after a version without it. Later changes would not repair that state.
+func returnsToFlow(o, n *part) bool {
+	if !o.Unused || o.Query == nil || !isFlowQuery(n.of) {
+		return false
+	}
+	return slices.ContainsFunc(o.Query.Traits().Inputs, func(in job.InputTraits) bool { return in.Changes })
 }
 
 // codeEdit returns a difference if a stored part is the last stage of a query over tables, and one of its functions has another source text now.
@@ -128,53 +143,6 @@ func (d *deciding) addedStage(o, n *part) string {
 	return strings.Join(logical.Compare(was, is).Changes, "; ")
 }
 
-// refuseQuery refuses the state of a query or view, and says what each choice does to the target.
-func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference) {
-	if d.onlyStoresLookupTables(o, n) {
-		var resets []string
-		for _, stage := range d.stored {
-			if stage.Kind == queryKind && stage.keeps() && !stage.Unused && lastStage(stage.ID) == lastStage(o.ID) {
-				resets = append(resets, flag(Reset, stage.ID))
-			}
-		}
-		d.refuse(from, s, "%s: %s. Add %s: it then loads its lookup tables again, and continues with the next event. "+
-			"If the former version has stopped before its tables were loaded, run it once more first, because events wait in its state until then",
-			o.ID, differs.what, strings.Join(resets, " "))
-		return
-	}
-	last, name := find(d.fresh, lastStage(n.ID)), resultName(n.ID)
-	if n.Kind == viewKind {
-		last = queryOf(d.fresh, n)
-	}
-	isOnlyQuery := last != nil && last.ID == name+".sql" && find(d.fresh, name+".sql_2") == nil
-	if !isOnlyQuery || rebuildName(d.version, last.ID) != name {
-		name = n.ID
-	}
-	rebuilds, resets := "the rows in the sink stay, and new ones follow", "the rows in the sink stay, and new ones lack the input so far"
-	mixes := func(target string) string {
-		return "the edit only applies from now on, so the " + target + " mixes both versions if their results differ"
-	}
-	keeps := mixes("sink")
-	switch {
-	case last == nil:
-	case viewOf(d.fresh, last) != nil:
-		rebuilds, resets, keeps = "the view is corrected", "the view loses its rows", mixes("view")
-	case emitsChanges(last):
-		rebuilds, resets = "it emits no changes of that history, so those of a database since the former version has stopped are lost", ""
-		keeps = "no change is lost, but the next change of each row has the former version's row as old, with null for a new field"
-	case last.Query != nil && last.Query.Plan.Updating:
-		rebuilds, resets = "the sink is corrected", "the sink's totals are overwritten by those of new input, and its other rows stay"
-	}
-	choices := []string{rebuildChoice(name) + " computes it again from the history of its sources: " + rebuilds}
-	if differs.readable {
-		choices = append(choices, flag(Rename, o.ID+"="+n.ID)+" keeps the stored values: "+keeps)
-	}
-	if resets != "" {
-		choices = append(choices, flag(Reset, o.ID)+" starts it empty: "+resets)
-	}
-	d.refuse(from, s, "%s: %s. Add one of these flags:\n    %s", o.ID, differs.what, strings.Join(choices, "\n    "))
-}
-
 // refuseRivalChanges refuses a stored step changes that two steps of the new version could continue. The one that starts empty skips or
 // repeats events, so position must not decide.
 func (d *deciding) refuseRivalChanges(o *part) {
@@ -192,15 +160,6 @@ func (d *deciding) refuseRivalChanges(o *part) {
 	}
 }
 
-// onlyStoresLookupTables reports whether a reset of a query loses nothing, because all its state is loaded again from its sources.
-func (d *deciding) onlyStoresLookupTables(o, n *part) bool {
-	if o.Query == nil || n.Query == nil || !o.Query.Traits().OnlyLooksUp || !n.Query.Traits().OnlyLooksUp {
-		return false
-	}
-	canBeReplayed := func(spout *part) bool { return spout.Builtin && spout.Offsets }
-	return !slices.ContainsFunc(sourcesOf(d.version, n.ID), func(id string) bool { return !canBeReplayed(find(d.fresh, id)) })
-}
-
 // rebuildChoice returns the flag that rebuilds a component, sink or view.
 func rebuildChoice(name string) string { return "--rebuild " + quoted(name) }
 
@@ -209,6 +168,13 @@ func (d *deciding) prepareQuery(o, n *part, t *transfer) {
 	u := d.upgrade(o, n)
 	if u == nil || !o.keeps() {
 		return
+	}
+	if returnsToTarget(o, n) {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%s has written its new target before, which keeps the rows that were deleted in between: %s deletes them",
+			n.ID, rebuildChoice(rebuildName(d.version, n.ID))))
+	}
+	if n.Earlier = o.Earlier; o.Query != nil && o.Query.Target != n.Query.Target {
+		n.Earlier = o.Query.Target
 	}
 	_, had := logical.Lists(u.From.Plan.Root)
 	_, has := logical.Lists(u.To.Plan.Root)

@@ -163,7 +163,8 @@ func (r *rebuilding) check(id string) {
 		r.refuse("the history would pass through %s, which is in a cycle, reads another bolt's state or is a sink: use --reset-state", id)
 	}
 	isRebuilt := r.branch[id] || slices.Contains(r.spec.Copies, id)
-	if emitsChanges(n) && r.isCaptured(id) && (isRebuilt || r.former(id) != nil) {
+	wasRunning := r.former(id) != nil && !r.former(id).Unused
+	if emitsChanges(n) && r.isCaptured(id) && (isRebuilt || wasRunning) {
 		r.doubt("%s is computed from a new snapshot, so it emits none of the changes that the job has not read yet", id)
 	}
 	if !isRebuilt {

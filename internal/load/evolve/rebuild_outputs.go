@@ -83,7 +83,7 @@ func (r *rebuilding) outputs() (edges []plan.Edge) {
 func (r *rebuilding) isNewOutput(e plan.Edge) bool {
 	n, o := r.part(e.To), r.former(e.To)
 	switch {
-	case n.of.RunsQueries():
+	case n.of.RunsQueries(), r.updates(e.From) && r.hadTargetBefore(n):
 		return false
 	case o != nil && mayShareTarget(o, n):
 		return r.part(e.From).Kind == queryKind && r.former(e.From) == nil && len(n.of.Inputs) > 1 // one more INSERT
@@ -93,6 +93,16 @@ func (r *rebuilding) isNewOutput(e plan.Edge) bool {
 	return !slices.ContainsFunc(r.inv.storedParts(r.parts), func(gone *part) bool {
 		_, paired := r.ids[gone.ID]
 		return !paired && !gone.Unused && gone.Kind == n.Kind && mayShareTarget(gone, n)
+	})
+}
+
+// hadTargetBefore reports whether a query has written the target of a sink before the former version.
+func (r *rebuilding) hadTargetBefore(sink *part) bool {
+	return sink.Target != "" && slices.ContainsFunc(r.inv.storedParts(r.parts), func(o *part) bool {
+		if o.Query == nil {
+			return false
+		}
+		return o.Earlier == sink.Target || o.Unused && o.Query.Target == sink.Target
 	})
 }
 

@@ -92,3 +92,8 @@ func (d *deciding) mayKeepObsoleteRows(o, n *part) bool {
 	changed := len(u.Output)+len(u.Result.Changes) > 0 || u.Result.OtherKey != ""
 	return u.Fills && changed && o.Query != nil && o.Query.Target != "" && targetName(o.Query.Target) == targetName(n.Query.Target)
 }
+
+// returnsToTarget reports whether a query whose result updates writes to the target again that it had before its current one.
+func returnsToTarget(o, n *part) bool {
+	return o.Earlier != "" && o.Earlier == n.Query.Target && n.Query.Plan.Updating
+}

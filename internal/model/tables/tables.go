@@ -91,7 +91,40 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 			g.decideNetChanges(c)
 		}
 	}
+	return append(problems, g.sharedTargets()...)
+}
+
+// sharedTargets warns of sinks that apply changes to different columns of one table, because a delete by either removes the whole row.
+func (g *graph) sharedTargets() (problems gstorm.Problems) {
+	firsts := map[string]*gstorm.Component{}
+	for i := range g.Components {
+		c := &g.Components[i]
+		options := c.Implementation.Options
+		if !has(c, trait.Upserts) || options["changes"] != true || options["table"] == nil {
+			continue
+		}
+		target := fmt.Sprintln(c.Implementation.Name, options["url"], options["path"], options["table"])
+		first := firsts[target]
+		if first == nil {
+			firsts[target] = c
+		} else if !slices.Equal(g.inputFields(first), g.inputFields(c)) {
+			problems = append(problems, gstorm.Problem{
+				Severity: gstorm.Warning, At: c.At, Hint: "combine their results by an outer join, or give each its own table",
+				Message: fmt.Sprintf("bolts %q and %q write different columns of the table %v, and a delete by either removes the whole row", first.ID, c.ID, options["table"]),
+			})
+		}
+	}
 	return problems
+}
+
+// inputFields returns the sorted fields of a bolt's inputs.
+func (g *graph) inputFields(c *gstorm.Component) (fields []string) {
+	for _, in := range c.Inputs {
+		if from := g.Component(in.From); from != nil {
+			fields = append(fields, from.Outputs[in.StreamID()].Fields...)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(fields)))
 }
 
 // staleRows warns of the sinks with a key that get running values from a component through a filter. isFiltered says that one came before it.

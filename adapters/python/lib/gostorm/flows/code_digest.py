@@ -57,9 +57,6 @@ def _outer_values(function: FunctionType, directory: str) -> list[Any]:
     for module in [value for value in values if isinstance(value, ModuleType)]:
         if _is_from(module, directory):
             values.extend(map(vars(module).get, names))
-    for value in list(values):
-        if isinstance(value, type) and _is_from(sys.modules.get(value.__module__), directory):
-            values.extend(getattr(member, "__func__", member) for name, member in vars(value).items() if name[:2] != "__")
     if "environ" in names or "getenv" in names:
         values.extend(environ.get(name) for name in function.__code__.co_consts if isinstance(name, str) and name.isidentifier())
     values.extend(function.__defaults__ or ())
@@ -68,6 +65,11 @@ def _outer_values(function: FunctionType, directory: str) -> list[Any]:
             values.append(cell.cell_contents)
         except ValueError:  # the variable is assigned later
             continue
+    for value in list(values):
+        kind = value if isinstance(value, type) else type(value)
+        if _is_from(sys.modules.get(kind.__module__), directory):
+            values.extend(getattr(member, "__func__", member) for name, member in vars(kind).items() if name[:2] != "__")
+            values.extend(() if kind is value else getattr(value, "__dict__", {}).values())
     return values
 
 

@@ -20,7 +20,7 @@ module Gstorm
       path, = block&.source_location
       own = own_text(block) or return {}
       require "zlib"
-      text = with_definitions(own, path).lines.grep_v(/\A\s*#/).join
+      text = with_definitions([own, *assignments(own, block)].join("\n"), path).lines.grep_v(/\A\s*#/).join
       values = values_in(text, block)
       values += settings_in(text, block, values.grep(Module))
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values.select { |value| plain?(value) }.map(&:inspect)]
@@ -52,6 +52,19 @@ module Gstorm
       lines[-1] = lines[-1][0, to]
       lines[0] = lines[0][from..].to_s
       lines.grep_v(/\A\s*#/).join
+    end
+
+    # Returns the lines before a block that assign the objects which it captures, because their values can't be compared.
+    def self.assignments(text, block)
+      path, line = block.source_location
+      return [] unless path && File.file?(path)
+
+      scope = block.binding
+      names = text.scan(/(?<![.:\w])[a-z_]\w*/).uniq & scope.local_variables.map(&:name)
+      objects = names.reject { |name| [Proc, Flow, nil, method(:plain?)].any? { |kind| kind === scope.local_variable_get(name) } }
+      objects.empty? ? [] : File.binread(path).lines.first(line - 1).grep(/\A\s*(#{objects.join("|")}) = /)
+    rescue ArgumentError # a method as a block may have no binding
+      []
     end
 
     # Returns a text with the definitions that it names, from the files of files_of. only: matches their texts.
@@ -125,6 +138,6 @@ module Gstorm
         name == "Set" ? plain?(value.to_a, depth + 1) : %w[Date DateTime ActiveSupport::Duration].include?(name)
       end
     end
-    private_class_method :own_text, :with_definitions, :files_of, :required_by, :settings_in, :values_in, :constant, :plain?
+    private_class_method :own_text, :assignments, :with_definitions, :files_of, :required_by, :settings_in, :values_in, :constant, :plain?
   end
 end

@@ -1,0 +1,138 @@
+package evolve
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// A query with functions has several stages, which its user does not know. So it gets one refusal, with the flags for all of them.
+
+// refusedStage is a stage or view of a query whose state does not fit its successor.
+type refusedStage struct {
+	stored, next *part
+	*difference
+}
+
+// refuseQuery refuses the state of a query or view. explainRefusedQueries adds the message.
+func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference) {
+	d.addRow(Row{State: from.String(), Plan: IsRefused, Values: s.values, Bytes: s.bytes, Details: "see the error"})
+	stage := refusedStage{o, n, differs}
+	i := slices.IndexFunc(d.refusedQueries, func(stages []refusedStage) bool { return lastStage(stages[0].stored.ID) == lastStage(o.ID) })
+	switch {
+	case i < 0:
+		d.refusedQueries = append(d.refusedQueries, []refusedStage{stage})
+	case !slices.Contains(d.refusedQueries[i], stage):
+		d.refusedQueries[i] = append(d.refusedQueries[i], stage)
+	}
+}
+
+// explainRefusedQueries adds the messages for the calls of refuseQuery.
+func (d *deciding) explainRefusedQueries() {
+	var advised []string
+	for _, stages := range d.refusedQueries {
+		if first := stages[0]; d.onlyStoresLookupTables(first.stored, first.next) {
+			advised = append(advised, d.explainReload(first))
+		} else {
+			advised = append(advised, d.explainChoices(stages))
+		}
+	}
+	if advised = slices.Compact(advised); len(advised) > 1 {
+		d.fail("the usual choice for all of these queries is %s", strings.Join(advised, " "))
+	}
+}
+
+// onlyStoresLookupTables reports whether a reset of a query loses nothing, because all its state is loaded again from its sources.
+func (d *deciding) onlyStoresLookupTables(o, n *part) bool {
+	if o.Query == nil || n.Query == nil || !o.Query.Traits().OnlyLooksUp || !n.Query.Traits().OnlyLooksUp {
+		return false
+	}
+	canBeReplayed := func(spout *part) bool { return spout.Builtin && spout.Offsets }
+	return !slices.ContainsFunc(sourcesOf(d.version, n.ID), func(id string) bool { return !canBeReplayed(find(d.fresh, id)) })
+}
+
+// explainReload names the flags that have all stages of a query load their lookup tables again, and returns them.
+func (d *deciding) explainReload(refused refusedStage) (flags string) {
+	var resets []string
+	for _, stage := range d.stored {
+		hasState := stage.Kind == queryKind && stage.keeps()
+		if hasState && lastStage(stage.ID) == lastStage(refused.stored.ID) {
+			resets = append(resets, flag(Reset, stage.ID))
+		}
+	}
+	flags = strings.Join(resets, " ")
+	d.fail("%s: %s. Add %s: it then loads its lookup tables again, and continues with the next event. "+
+		"If the former version has stopped before its tables were loaded, run it once more first, because events wait in its state until then",
+		refused.stored.ID, refused.what, flags)
+	return flags
+}
+
+// explainChoices says what each flag does to the target of a query. It returns the flags that lose nothing.
+func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
+	var changes, renames, resets []string
+	isReadable := true
+	for _, s := range stages {
+		changes, isReadable = append(changes, s.what), isReadable && s.readable
+		renames, resets = append(renames, flag(Rename, s.stored.ID+"="+s.next.ID)), append(resets, flag(Reset, s.stored.ID))
+	}
+	o, n := stages[0].stored, stages[0].next
+	last := find(d.fresh, lastStage(n.ID))
+	if n.Kind == viewKind {
+		last = queryOf(d.fresh, n)
+	}
+	effects := d.effectsOn(last, o.Unused)
+	rebuild := rebuildChoice(d.nameToRebuild(n, last))
+	choices := []string{rebuild + " computes it again from the history of its sources: " + effects.rebuild}
+	if isReadable {
+		choices = append(choices, strings.Join(renames, " ")+" keeps the stored values: "+effects.rename)
+	}
+	if effects.reset != "" {
+		choices = append(choices, strings.Join(resets, " ")+" starts it empty: "+effects.reset)
+	}
+	d.fail("%s: %s. Add one of these flags:\n    %s", o.ID, strings.Join(slices.Compact(changes), "; "), strings.Join(choices, "\n    "))
+	switch {
+	case last == nil || !emitsChanges(last):
+	case o.Unused:
+		return strings.Join(resets, " ")
+	case isReadable:
+		return strings.Join(renames, " ")
+	}
+	return rebuild
+}
+
+// nameToRebuild returns the name of a query's result if that stands for nothing else, and otherwise the id of its stage n. last may be nil.
+func (d *deciding) nameToRebuild(n, last *part) string {
+	name := resultName(n.ID)
+	isOnlyQuery := cmp.Or(last, &part{}).ID == name+".sql" && find(d.fresh, name+".sql_2") == nil
+	if isOnlyQuery && rebuildName(d.version, last.ID) == name {
+		return name
+	}
+	return n.ID
+}
+
+// effects has a clause for what each flag does to the target of a query; "": the flag is not offered.
+type effects struct{ rebuild, rename, reset string }
+
+// effectsOn takes the last stage of a query, which may be nil. returns says that a version without the query has run.
+func (d *deciding) effectsOn(last *part, returns bool) effects {
+	mixes := func(target string) string {
+		return "the edit only applies from now on, so the " + target + " mixes both versions if their results differ"
+	}
+	switch {
+	case last == nil:
+	case viewOf(d.fresh, last) != nil:
+		return effects{"the view is corrected", mixes("view"), "the view loses its rows"}
+	case emitsChanges(last):
+		changes := effects{
+			rebuild: "it emits no changes of that history, so those of a database since the former version has stopped are lost",
+			rename:  "no change is lost, but the next change of each row has the former version's row as old, with null for a new field",
+		}
+		if returns {
+			changes.reset = "it loads its table again, as a new flow does"
+		}
+		return changes
+	case last.Query != nil && last.Query.Plan.Updating:
+		return effects{"the sink is corrected", mixes("sink"), "the sink's totals are overwritten by those of new input, and its other rows stay"}
+	}
+	return effects{"the rows in the sink stay, and new ones follow", mixes("sink"), "the rows in the sink stay, and new ones lack the input so far"}
+}
