@@ -7,13 +7,15 @@ module Gstorm
   # Ruby reads the keys directly for **hash, so that gives String keys.
   class IndifferentHash < Hash
     alias stored? key?
-    private :stored?
+    alias stored_value []
+    alias store_value []=
+    private :stored?, :stored_value, :store_value
 
-    # These two are written out, because JSON and handlers call them most.
-    def [](key) = super(key.is_a?(Symbol) && !stored?(key) ? key.name : key)
+    # These two are written out and avoid super, because JSON and handlers call them most.
+    def [](key) = stored_value(key.instance_of?(Symbol) && !stored?(key) ? key.name : key)
 
     def []=(key, value)
-      super(key.is_a?(Symbol) && !stored?(key) ? key.name : key, value)
+      store_value(key.instance_of?(Symbol) && !stored?(key) ? key.name : key, value)
     end
 
     def store(key, value) = self[key] = value

@@ -6,6 +6,8 @@ module Gstorm
   class Defaults
     # Returns those of a value, or nil if none of its Hashes has a default.
     def self.of(value)
+      return if value.is_a?(Hash) && !any?(value) && value.values.none?(Enumerable)
+
       inner = case value
               when Hash then value.to_a.to_h { |key, each| [key.to_s, of(each)] }
               when Array then value.each_with_index.to_h { |each, index| [index, of(each)] }

@@ -137,11 +137,13 @@ module Gstorm
       last = Hash[*changes.each_slice(2).flat_map { |head, value| head == false ? value : [head, value] }] if last.key?(false)
       last.delete(nil)
       if @sets_timers
-        timers, last = last.partition { |head, _| head.start_with?(TIMER) }
-        batch.set_timers(timers.map { |head, value| change(head.delete_prefix(TIMER), value) }.join)
+        timers, last = last.partition { |head, _| head.start_with?(TIMER) }.map(&:to_h)
+        batch.set_timers(changes_text(timers.transform_keys { |head| head.delete_prefix(TIMER) }))
       end
-      batch.put(last.map { |head, value| change(head, value) }.join)
+      batch.put(last.value?(nil) ? changes_text(last) : format(",%s,%s]" * last.size, *last.flatten))
     end
+
+    def changes_text(changes) = changes.map { |head, value| change(head, value) }.join
 
     def change(head, value) = value.nil? ? ",#{head}]" : ",#{head},#{value}]"
 

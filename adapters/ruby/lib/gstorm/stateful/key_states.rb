@@ -25,9 +25,6 @@ module Gstorm
     # The key as JSON text.
     attr_reader :json
 
-    # The values by number. nil: there is none.
-    attr_reader :values
-
     # When the first of the values ends, by the monotonic clock; nil: never.
     attr_reader :ends
 
@@ -40,12 +37,12 @@ module Gstorm
       @id = id
       @key = key
       @json = json
-      @values = values
-      @texts = [] # what the host has, as JSON texts, of values that handlers have read
-      @heads = []
+      @values = values # by number. Their digests and heads follow, so that a key takes little of the CPU's cache
+      @digests = states.size # from where @values has String#hash of the JSON texts that the host has, for values that handlers have read
+      @heads = 2 * states.size # see head
       @defaults = nil # by number; most states have none
       @used = nil # the number of the first value that the current handler has assigned, or may have changed otherwise
-      @others = [] # the numbers of the other ones
+      @others = nil # the numbers of the other ones
     end
 
     # Takes the values that the host has, by name. fresh: see StateCache::FRESH.
@@ -70,20 +67,12 @@ module Gstorm
     end
 
     # Returns a value. The block makes that of a new key. A handler can change an Array without assigning it, so its text is taken before.
-    def read(number, &)
+    def read(number)
       value = @values[number]
-      if value.instance_of?(IndifferentHash) && (@used == number || @used.nil? && @texts[number]) # as below, but faster
-        @used = number
-        return value
-      end
-      value = @values[number] = @states[number].load(value.data, key, defaults(number, &)) if value.is_a?(Unconverted)
-      if value.nil?
-        value = initial(number, yield)
-      elsif !FIXED.include?(value.class) && !used?(number)
-        text = @texts[number] || @states[number].text(value)
-        write(number, value)
-        @texts[number] = text
-      end
+      return value if value && @used == number || Integer === value
+      return read_first(number) { yield } unless @used.nil? && @values[@digests + number] # a block parameter would slow each call
+
+      @used = number
       value
     end
 
@@ -97,9 +86,9 @@ module Gstorm
       if @used.nil?
         @used = number
       elsif !used?(number)
-        @others << number
+        (@others ||= []) << number
       end
-      @texts[number] = nil
+      @values[@digests + number] = nil
       @values[number] = value
     end
 
@@ -107,13 +96,14 @@ module Gstorm
     def add_changes(list)
       number = @used or return list.push(nil, nil)
       @used = nil
-      return list.push(false, all_changes(number)) unless @others.empty?
+      return list.push(false, all_changes(number)) if @others
 
       value = @values[number]
-      if value.is_a?(Integer) && @states[number].bare
-        list.push(@heads[number] || head(number), value)
-      elsif (text = @states[number].flat_text(value, @defaults&.[](number)))
-        text == @texts[number] ? list.push(nil, nil) : list.push(@heads[number] || head(number), @texts[number] = text)
+      state = @states[number]
+      if Integer === value && state.bare
+        list.push(@values[@heads + number] || head(number), value)
+      elsif (text = state.flat_text(value, @defaults&.[](number)))
+        new_text?(number, text) ? list.push(@values[@heads + number] || head(number), text) : list.push(nil, nil)
       else
         list.push(*change(number) || [nil, nil])
       end
@@ -128,6 +118,20 @@ module Gstorm
 
     private
 
+    # Like read, for a value that may be new or unconverted, or whose digest is not known.
+    def read_first(number, &)
+      value = @values[number]
+      value = @values[number] = @states[number].load(value.data, key, defaults(number, &)) if value.is_a?(Unconverted)
+      if value.nil?
+        value = initial(number, yield)
+      elsif !FIXED.include?(value.class) && !used?(number)
+        digest = @values[@digests + number] || @states[number].text(value).hash
+        write(number, value)
+        @values[@digests + number] = digest
+      end
+      value
+    end
+
     # Writes the value of a new key, and returns it. One that can't be stored is refused later, unless the handler replaces it.
     def initial(number, value)
       return if value.nil?
@@ -141,16 +145,23 @@ module Gstorm
       write(number, value)
     end
 
-    def used?(number) = number == @used || @others.include?(number)
+    def used?(number) = number == @used || @others&.include?(number)
+
+    # Whether a text differs from what the host has. It notes that the host gets it.
+    def new_text?(number, text)
+      place = @digests + number
+      digest = text.hash
+      @values[place] = digest unless @values[place] == digest
+    end
 
     def all_changes(first)
       numbers = [first, *@others]
-      @others.clear
+      @others = nil
       numbers.flat_map { |number| change(number) || [] }
     end
 
-    # The beginning of a change. The minus makes equal texts one object, which is faster as the key of a Hash.
-    def head(number) = @heads[number] ||= -"[\"#{@states[number].name}\",#{@json}"
+    # The beginning of a change. It is frozen, because a Hash would copy it as its key.
+    def head(number) = @values[@heads + number] ||= "[\"#{@states[number].name}\",#{@json}".freeze
 
     # Returns a change as two elements, or nil if the value is still the same.
     def change(number)
@@ -163,9 +174,7 @@ module Gstorm
       if state.conversion || !WireValues.plain_other?(value)
         @values[number] = state.restorable(value, key, @defaults&.[](number))
         value = state.checked_text(@values[number], key)
-        return if value == @texts[number]
-
-        @texts[number] = value
+        return unless new_text?(number, value)
       end
       end_after(state.ttl, number) if state.ttl
       [head(number), value]

@@ -4,6 +4,7 @@ require "json"
 require "gstorm/duration"
 require "gstorm/errors"
 require "gstorm/stateful/conversion"
+require "gstorm/stateful/record_shape"
 require "gstorm/stateful/restorable"
 require "gstorm/types/tags"
 
@@ -46,6 +47,7 @@ module Gstorm
       @default = default
       @has_defaults = true # until an initial value has shown otherwise
       @has_tags = false # until a value has one, so that other states are not searched for them
+      @shape = nil # the RecordShape of the first Hash; false: it has none
       versioned
       @json = JSON::State.new(max_nesting: MAX_DEPTH)
     end
@@ -74,7 +76,11 @@ module Gstorm
 
       if value.instance_of?(IndifferentHash)
         has_its_default = defaults ? defaults.in?(value) : value.default.nil? && value.default_proc.nil?
-        return unless has_its_default && !value.compare_by_identity? && value.keys.all?(String)
+        return if !has_its_default || value.compare_by_identity?
+
+        @shape = RecordShape.of(value) || false if @shape.nil?
+        text = @shape && @shape.text(value) and return text
+        return unless value.keys.all?(String)
 
         items = value.values
         value = Hash[value] # JSON is faster for a Hash of no subclass

@@ -56,12 +56,11 @@ module Gstorm
         name = state.name
         number = add_state(state)
         define_method(:"gstorm_first_#{name}", &first || -> {})
-        # A source with the name in it, because closures are slower. Most states are numbers.
+        # A source with the name in it, because closures are slower.
         class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
           def #{name}
             states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
-            value = states.values[#{number}]
-            value.is_a?(Integer) ? value : states.read(#{number}) { gstorm_first_#{name} }
+            states.read(#{number}) { gstorm_first_#{name} }
           end
 
           def #{name}=(value)
