@@ -560,13 +560,25 @@ func (t *Topology) inferFields(c *Component, byID map[string]*Component) Problem
 	switch c.Steps = nil; last.Op {
 	case "to":
 	case "top":
-		rows := fmt.Sprintf(`sortBy(list([%s]), #[%d], "desc")`, last.Emits, last.Emits.Index(last.Fields[0]))
+		rows := fmt.Sprintf(`sortBy(list([%s]), %s, "desc")`, last.Emits, last.sortKey())
 		top := map[string]any{"top": fmt.Sprintf("take(%s, %v)", rows, last.Options["n"])}
 		c.Implementation.Options = merged(c.Implementation.Options, map[string]any{"fields": []any{top}})
 	default:
 		c.Fused = steps
 	}
 	return nil
+}
+
+// sortKey returns the expression by which a step top sorts the rows of a window.
+func (s *Step) sortKey() string {
+	var values []string
+	for _, name := range s.Fields {
+		values = append(values, fmt.Sprintf("#[%d]", s.Emits.Index(name)))
+	}
+	if len(values) == 1 {
+		return values[0]
+	}
+	return "[" + strings.Join(values, ", ") + "]"
 }
 
 // emits returns the fields that a step makes of the fields before it; for top, those of the rows in its list. It returns nil if it needs the fields

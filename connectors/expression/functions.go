@@ -251,6 +251,9 @@ func orderKey(v any) any {
 	if text, is := v.(string); is {
 		return string(value.AppendKey(nil, value.Meaning(text)))
 	}
+	if list, is := v.([]any); is {
+		return listKey(list)
+	}
 	number := toSQL(v)
 	if f, is := number.(float64); is && math.IsInf(f, 0) { // keys have no infinity
 		number = math.Copysign(math.MaxFloat64, f)
@@ -259,6 +262,19 @@ func orderKey(v any) any {
 		return string(value.AppendKey(nil, dialect.Exact(number)))
 	}
 	return v
+}
+
+// listKey is orderKey for a list, whose later elements break ties.
+func listKey(list []any) string {
+	var key []byte
+	for _, element := range list {
+		text, isKey := orderKey(element).(string)
+		if !isKey {
+			text = string(value.AppendKey(nil, toSQL(element)))
+		}
+		key = value.AppendKey(key, text)
+	}
+	return string(key)
 }
 
 // groupKey returns what groupBy compares in place of a value: the same for all spellings of a decimal.

@@ -192,10 +192,10 @@ class Flow {
 
   /**
    * @param {number} n
-   * @param {{ by: string }} options
+   * @param {{ by: string | readonly string[] }} options
    */
   top(n, { by }) {
-    return this.#after({ op: 'top', names: [by], options: { n } });
+    return this.#after({ op: 'top', names: [by].flat(), options: { n } });
   }
 
   /** @type {(name: Fields, call: UserFunction, options?: VersionOptions) => Flow} */

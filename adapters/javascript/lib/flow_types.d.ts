@@ -241,8 +241,9 @@ export interface Flow<R = any, C extends Carried = any> {
   /**
    * Makes a tuple of each window, whose field top has the n tuples with the largest values of a field, as arrays. Behind an aggregate, these
    * are the groups of the same window. Without a window, the result is a table of these rows, with the field rank.
+   * With several fields, the later ones break ties.
    */
-  top(n: number, options: { by: Field<R> }): Top<R, C>;
+  top(n: number, options: { by: Field<R> | readonly Field<R>[] }): Top<R, C>;
   /** Turns a table into events. Those that a database's snapshot causes only come with `initial`. */
   changes(options?: { initial?: boolean }): Flow<Change<R>, Plain>;
   /** Drops early results. A step that aggregates the results of a window with `early` needs it. */

@@ -210,17 +210,21 @@ func (c *script) top(s *gstorm.TableStep, in *relation) *relation {
 	if err != nil || n < 1 {
 		fail(s, "top needs a number of rows from 1 on, not %v", s.Options["n"])
 	}
-	order, ties := syntax.Quote(s.Fields[0])+" DESC NULLS LAST", in.key
+	var order []string
+	for _, name := range s.Fields {
+		order = append(order, syntax.Quote(name)+" DESC NULLS LAST")
+	}
+	ties := in.key
 	if ties == nil {
 		ties = in.fields()
 	}
 	for _, name := range ties {
-		if !s.By.Contains(name) && name != s.Fields[0] {
-			order += ", " + syntax.Quote(name) + " NULLS LAST"
+		if !s.By.Contains(name) && !s.Fields.Contains(name) {
+			order = append(order, syntax.Quote(name)+" NULLS LAST")
 		}
 	}
 	return c.view(s, "SELECT * FROM (SELECT *, ROW_NUMBER() OVER (%s ORDER BY %s) AS %s FROM %s) WHERE %[3]s <= %[5]d",
-		clause("PARTITION BY", s.By), order, syntax.Quote(rankField), in.name, n)
+		clause("PARTITION BY", s.By), strings.Join(order, ", "), syntax.Quote(rankField), in.name, n)
 }
 
 // alias declares the names by which a step sql reads its flows, and makes its functions known.

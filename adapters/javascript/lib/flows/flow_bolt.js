@@ -265,15 +265,32 @@ function values(step) {
 }
 
 /**
+ * Warns of a Date or Decimal in the array or object of a field whose type leaves that of its elements open.
+ * @param {string} field
+ * @param {unknown} value
+ * @param {PlannedStep['at']} at
+ */
+function warnOfElements(field, value, at) {
+  if (typeof value !== 'object' || value === null) return;
+  const found = Object.values(value).find((element) => element instanceof Date || element instanceof Decimal);
+  if (found === undefined) return;
+  const element = found instanceof Date ? 'TIMESTAMP' : 'DECIMAL';
+  const type = Array.isArray(value) ? `ARRAY<${element}>` : `MAP<STRING, ${element}>`;
+  warnOnce(`field ${field} has a ${found.constructor.name} without a type, so later steps get a string. Declare the field as '${type}'`, at);
+}
+
+/**
  * Returns a function that gives the fields of a step the values that a process behind it would get, or undefined if they have no types.
  * @param {PlannedStep} step
  * @returns {((row: Row) => Row) | undefined}
  */
-function conversion({ names, types, call, overTable }) {
+function conversion({ names, types, call, overTable, at: place }) {
   if (types === undefined) return undefined;
   const { coercion } = require('../types/coercion');
   const converts = names.map((name) => (Object.hasOwn(types, name) ? coercion(name, types[name]) : undefined));
+  const openCollections = [...names.keys()].filter((at) => Object.values(Object(types[names[at]])).includes('ANY'));
   return (row) => {
+    for (const at of openCollections) warnOfElements(names[at], row[at], place);
     try {
       const given = overTable ? row.map((value) => value ?? null) : row; // as of amount?.times(2)
       return converts.map((convert, at) => (convert === undefined ? given[at] : convert(given[at])));

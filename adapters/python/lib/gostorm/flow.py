@@ -186,11 +186,11 @@ class Flow:
             return self._after("aggregate", list(aggregates), aggregates=list(aggregates.values()))
         return self._code("aggregate", function, fields, aggregates)
 
-    def top(self, n: int, by: str) -> Flow:
+    def top(self, n: int, by: str | Sequence[str]) -> Flow:
         """Makes a tuple of each window, whose field `top` has the n tuples with the largest values of a field, as lists.
         Behind an aggregate, these are the groups of the same window. Without a window, the result is a table of these rows,
-        with the field `rank`."""
-        return self._after("top", [by], n=n)
+        with the field `rank`. With several fields, the later ones break ties."""
+        return self._after("top", [by] if isinstance(by, str) else list(by), n=n)
 
     def persistent_aggregate(self, function: Callable[..., Any], name: str | Typed | None = None, *,
                              version: int | None = None, migrate: Migrations | None = None, **types: Any) -> Flow:

@@ -171,6 +171,7 @@ module Gstorm
 
     # Makes a tuple of each window, whose field top has the number of tuples with the largest values of a field, as Arrays. Behind an
     # aggregate, these are the groups of the same window. Without a window, the result is a table of these rows, with the field rank.
+    # With several fields, the later ones break ties.
     def top(number, by:) = after(:top, [by], { n: number })
 
     # Keeps a value for each group, as a state of gstorm, and emits each new value. The block gets the value, nil at first, and the tuple,

@@ -31,7 +31,8 @@ module Gstorm
     WATCHED_RESULTS = 16
 
     # The types that leave those of their values open.
-    OPEN_TYPES = ["ANY", "JSON", { "array" => "ANY" }, { "map" => "ANY" }].freeze
+    OPEN_COLLECTIONS = [{ "array" => "ANY" }, { "map" => "ANY" }].freeze
+    OPEN_TYPES = ["ANY", "JSON", *OPEN_COLLECTIONS].freeze
 
     # The objects that the method uses, by the names of its instance variables.
     attr_reader :objects
@@ -193,7 +194,20 @@ module Gstorm
     # Gives a variable the value that a process behind the step would get.
     def convert(step, name, value)
       require "gstorm/types/coercion"
+      if OPEN_COLLECTIONS.include?(step.types[name])
+        check = object(element_check(step, name))
+        @lines << "#{check} = nil if #{check}&.call(#{value})"
+      end
       @lines << "#{value} = #{object(Coercion.new(name, step.types[name], Position.of_method(step.block)))}.call(#{value})"
+    end
+
+    # Returns a lambda that warns of elements which the conversion of a field turns into strings. It returns true when it has.
+    def element_check(step, name)
+      lambda do |value|
+        message = StreamTypes.undeclared_element(name, value) or return false
+        @log.warn([Position.of_method(step.block), message].compact.join(": "))
+        true
+      end
     end
 
     # Returns a lambda that takes the value of a step with one field out of a record.

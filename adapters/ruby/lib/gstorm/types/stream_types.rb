@@ -8,7 +8,8 @@ module Gstorm
   class StreamTypes
     # The class that declares a field, by the class of its value.
     DECLARED_AS = { "BigDecimal" => "BigDecimal", "Time" => "Time", "DateTime" => "Time", "ActiveSupport::TimeWithZone" => "Time", "Date" => "Date" }.freeze
-    private_constant :DECLARED_AS
+    ELEMENT_TYPES = { "BigDecimal" => "DECIMAL", "Time" => "TIMESTAMP", "Date" => "DATE" }.freeze
+    private_constant :DECLARED_AS, :ELEMENT_TYPES
 
     # Returns the wire form of a decimal, time or date, at any depth of a value. Unlike WireValues, it keeps the fraction of a DateTime.
     def self.exact(value)
@@ -28,6 +29,20 @@ module Gstorm
       name = WireValues::CLASS.bind_call(value).name
       declared = DECLARED_AS[name] or return
       "field #{field} is a #{name} but has no type, so its receivers get a string. Declare the field as #{field}: #{declared}"
+    end
+
+    # Returns the warning for a decimal, time or date inside the Array or Hash of a field whose type leaves that of its elements open, or nil.
+    def self.undeclared_element(field, value)
+      Nested.map(value) do |part|
+        name = WireValues::CLASS.bind_call(part).name
+        next unless DECLARED_AS.key?(name)
+
+        element = ELEMENT_TYPES[DECLARED_AS[name]]
+        type = value.is_a?(Array) ? "ARRAY<#{element}>" : "MAP<STRING, #{element}>"
+        return "field #{field} has a #{name} among elements without a type, so later steps get a string. " \
+               "Declare the field as #{field}: \"#{type}\", or as a ROW if its members have different types"
+      end
+      nil
     end
 
     # Returns a fraction with up to 38 decimals.
