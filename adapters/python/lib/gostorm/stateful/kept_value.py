@@ -3,15 +3,30 @@ from __future__ import annotations
 
 from gostorm.errors import EmitError, StateError
 from gostorm.protocol.data_values import type_name
-from gostorm.protocol.wire_values import BYTES_KEY, has_tags, tagged_value_of, text_of
+from gostorm.protocol.wire_values import BYTES_KEY, SURROGATE, encoder, plain_object, tagged_value_of, text_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable, Iterator
 
-_LEAVES = frozenset((str, int, float, bool, type(None), bytes))
+# The types that come back as they are, and those whose values are kept as their text. Both get Decimal with the first value that
+# has a tag, because importing it would slow the start of other tasks.
+_LEAVES: set[type] = {str, int, float, bool, type(None), bytes}
+KEPT_AS_TEXT: set[type] = {list, dict}
 
 _ADVICE = "; gstorm keeps it as JSON: use lists and dicts with string keys, or for a state a dataclass or MapState(default=...)"
+
+
+def _tagged_leaf(value: Any) -> Any:
+    """Converts bytes or a Decimal for the JSON encoder."""
+    if type(value) is bytes:
+        return plain_object(value)
+    if not value.is_finite():
+        raise ValueError(value)
+    return {"__decimal": str(value)}
+
+
+_chunks = encoder(_tagged_leaf)
 
 
 def checked_text(value: Any, path: Callable[[], str]) -> str:
@@ -26,13 +41,23 @@ def checked_text(value: Any, path: Callable[[], str]) -> str:
         else:
             return repr(value).replace(" ", "")
     try:
-        text = text_of(value, path)
+        text = "".join(_chunks(value, 0)) if _is_plain(value) else ""
+    except (ValueError, RecursionError):  # text_of explains it
+        text = ""
+    if text and SURROGATE not in text:
+        return text
+    try:
+        text_of(value, path)
     except EmitError as error:
         raise StateError(str(error)) from None
-    if _is_plain(value) and not has_tags(text):
+    if text:
         return text
+    from decimal import Decimal
+
     from gostorm.field_types.tags import tagged
 
+    _LEAVES.add(Decimal)
+    KEPT_AS_TEXT.add(Decimal)
     text = text_of(tagged(value), path)
     for difference in _differences(value, tagged_value_of(text), ""):
         raise StateError(f"{path()}{difference}")
@@ -40,7 +65,7 @@ def checked_text(value: Any, path: Callable[[], str]) -> str:
 
 
 def _is_plain(value: Any) -> bool:
-    """Reports whether a value has only the exact types that JSON restores. This takes much less time than reading it back."""
+    """Reports whether a value has only the exact types that JSON and tags restore. This is much faster than reading it back."""
     kind = type(value)
     if kind is list:
         for inner in value:
@@ -52,7 +77,8 @@ def _is_plain(value: Any) -> bool:
     for key, inner in value.items():
         if type(key) is not str or type(inner) not in _LEAVES and not _is_plain(inner):
             return False
-    return BYTES_KEY not in value
+    may_be_a_tag = len(value) == 1 and next(iter(value)).startswith("__")
+    return not may_be_a_tag and BYTES_KEY not in value
 
 
 def _differences(value: Any, back: Any, place: str) -> Iterator[str]:

@@ -10,7 +10,7 @@ from gostorm.protocol.whole_frame import WholeFrame
 from gostorm.protocol.wire_values import text_of
 from gostorm.runtime.bolt_task import BoltTask, new_tuple
 from gostorm.state import State
-from gostorm.stateful.kept_value import checked_text
+from gostorm.stateful.kept_value import KEPT_AS_TEXT, checked_text
 from gostorm.stateful.state_table import StateTable, changes_of, key_of, keys_of
 from gostorm.stream import DEFAULT
 from gostorm.tuple import Tuple
@@ -104,6 +104,20 @@ class StateTask(BoltTask):
         self._table = StateTable(held, CACHE_SIZE if size is None else int(size), session.ask_values, session.inbox)
         self._has_one = len(states) == 1 and not has_timers and held[0].ttl is None and held[0].conversion is None
         super().open()
+        self._decimals = self._decimal_writers()
+
+    def _decimal_writers(self) -> dict[tuple[int, type], Callable[[Any], str]]:
+        """Returns what gives decimals their wire form, by their place in the default stream and their class."""
+        types = self.context.output_types(DEFAULT)
+        fields = self._output.fields if self._output else ()
+        places = [place for place, name in enumerate(fields) if str(types.get(name)).startswith("DECIMAL")]
+        if not places:
+            return {}
+        from decimal import Decimal
+
+        from gostorm.field_types.scalars import decimal_text
+
+        return {(place, Decimal): decimal_text for place in places}
 
     def handle(self, message: dict[str, Any]) -> None:
         """See BoltTask.handle. After resume, the host itself holds back the tuples that follow failed ones."""
@@ -176,8 +190,8 @@ class StateTask(BoltTask):
         if output is not None:
             if self._emitted:
                 self.warn_of_ignored_result(origin)
-            elif type(output) is list and len(output) == self._result_arity and _are_plain(output):
-                rows = number, output[:]
+            elif type(output) is list and len(output) == self._result_arity and (row := _plain_row(output, self._decimals)):
+                rows = number, row
             else:
                 self.emit_output(output)
         if self._is_refused:
@@ -195,7 +209,7 @@ class StateTask(BoltTask):
             else:
                 held.kept = value
                 frame.finished += rows, number, held, value
-        elif (kind is list or kind is dict) and held.is_used:
+        elif kind in KEPT_AS_TEXT and held.is_used:
             text = checked_text(value, held.path)
             if held.is_set or held.kept != (text,):
                 held.kept = text,
@@ -271,14 +285,20 @@ class StateTask(BoltTask):
         return self._keys[place]
 
 
-def _are_plain(values: list[Any]) -> bool:
-    """Reports whether JSON can write values as they are, and nobody can change them."""
-    for value in values:
+def _plain_row(values: list[Any], decimals: dict[tuple[int, type], Callable[[Any], str]]) -> list[Any] | None:
+    """Returns a copy of values that JSON can write as it is, and that nobody can change; None if they need more than the
+    functions in decimals."""
+    row = values[:]
+    for place, value in enumerate(row):
         kind = type(value)
         if kind is str:
             if not (value.isascii() or value.isprintable()):
-                return False
-        elif not (kind is int or kind is float) or not -1e300 < value < 1e300:
-            if not (value is None or kind is bool):
-                return False
-    return True
+                return None
+        elif kind is int or kind is float:
+            if not -1e300 < value < 1e300:
+                return None
+        elif (place, kind) in decimals and value.is_finite():
+            row[place] = decimals[place, kind](value)
+        elif not (value is None or kind is bool):
+            return None
+    return row

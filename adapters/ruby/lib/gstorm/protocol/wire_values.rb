@@ -105,6 +105,9 @@ module Gstorm
 
     def plain_text?(string) = string.ascii_only? || string.encoding == Encoding::UTF_8 && string.valid_encoding?
 
+    # Whether a value is a finite BigDecimal. That class may not be loaded.
+    def decimal?(value) = defined?(::BigDecimal) && ::BigDecimal === value && value.finite?
+
     def plain_other?(value)
       case value
       when Integer, nil, true, false then true

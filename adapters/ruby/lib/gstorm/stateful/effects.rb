@@ -17,8 +17,10 @@ module Gstorm
     # The KeyStates of that tuple.
     attr_writer :states
 
-    def initialize(outbox)
+    # typed: the places of the default stream's fields that have a type.
+    def initialize(outbox, typed)
       @outbox = outbox
+      @typed = typed
       @outbox.effects = self
       @plain = nil # the id of the tuple, and the first rows that its handler has emitted, while they are plain: see emit_plain
       @rows = nil # what the running handler has emitted on the default stream, anchored to its tuple
@@ -37,7 +39,8 @@ module Gstorm
     end
 
     # Emits on the default stream for the running handler of the tuple with an id. The values are encoded later, together with those of other
-    # tuples, so it takes over the Array, and replaces its Strings by copies. It returns false unless they are plain and no other emit is before.
+    # tuples, so it takes over the Array, and replaces its Strings by copies and its typed decimals by their wire forms.
+    # It returns false unless the values are plain then, and no other emit is before.
     def emit_plain(id, values)
       return false if @rows || !@emits.empty?
 
@@ -46,7 +49,10 @@ module Gstorm
         value = values[i]
         next if Integer === value
         next values[i] = "#{value}" if String === value && (value.ascii_only? || WireValues.plain_text?(value)) # the fastest copy
-        return false unless WireValues.plain_other?(value)
+        next if WireValues.plain_other?(value)
+        return false unless WireValues.decimal?(value) && @typed.include?(i)
+
+        values[i] = value.to_s("F")
       end
       @plain ? @plain << values : @plain = [id, values]
       true

@@ -69,10 +69,10 @@ module Gstorm
       @json.generate(@has_tags ? Tags.write(data) : data)
     end
 
-    # Returns the JSON text of a Hash or Array of plain values that restorable would return as it is. Otherwise it returns nil, and the caller has
-    # to use that and checked_text.
+    # Returns the JSON text of a decimal, or of a flat Hash or Array, that restorable would return as it is. Otherwise it returns nil, and the
+    # caller has to use that and checked_text.
     def flat_text(value, defaults)
-      return unless @bare && !@kind && !@has_tags
+      return unless @bare && !@kind
 
       if value.instance_of?(IndifferentHash)
         has_its_default = defaults ? defaults.in?(value) : value.default.nil? && value.default_proc.nil?
@@ -85,7 +85,7 @@ module Gstorm
         items = value.values
         value = Hash[value] # JSON is faster for a Hash of no subclass
       else
-        return unless value.instance_of?(Array)
+        return Tags.decimal_text(value) unless value.instance_of?(Array)
 
         items = value
       end

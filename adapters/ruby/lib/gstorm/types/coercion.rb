@@ -41,7 +41,7 @@ module Gstorm
       convert = method(BITS.key?(name) ? :integer_of : :"#{name.downcase}_of")
       parameters = BITS.key?(name) ? [BITS[name]] : parameters.map(&:to_i)
       lambda do |value|
-        return if value == "" && !KEEP_EMPTY.include?(name)
+        return if String === value && value.empty? && !KEEP_EMPTY.include?(name)
 
         converted = convert.call(value, *parameters)
         converted.nil? ? refuse(value, type) : converted

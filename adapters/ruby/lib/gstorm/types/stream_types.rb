@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/protocol/wire_values"
 require "gstorm/types/nested"
 require "gstorm/types/times"
 
@@ -13,6 +14,8 @@ module Gstorm
 
     # Returns the wire form of a decimal, time or date, at any depth of a value. Unlike WireValues, it keeps the fraction of a DateTime.
     def self.exact(value)
+      return value.to_s("F") if WireValues.decimal?(value) # as below, but faster
+
       Nested.map(value) do |part|
         case WireValues::CLASS.bind_call(part).name
         when "BigDecimal" then part.finite? ? part.to_s("F") : part
@@ -61,6 +64,9 @@ module Gstorm
       @warn = warn
       @bytes = @typed.to_h { |place| [place, Nested.converter(types[fields[place]]) { |type| method(:tagged_bytes) if type == "BYTES" }] }.compact
     end
+
+    # Returns the places of the fields that have a type.
+    def typed_places = @typed
 
     # Whether a field has bytes. Then plain values are not enough for a fast path, because gstorm reads a string there as base64.
     def bytes? = !@bytes.empty?

@@ -6,8 +6,8 @@ require "gstorm/types/decoders"
 module Gstorm
   # A tuple with typed fields. Each value is decoded when it is first read, because that takes longer than all else that a tuple costs.
   module TypedTuple
-    # The methods of Tuple and JavaTuple that can read any value.
-    READERS = %w[values gstorm_values [] value each to_h deconstruct deconstruct_keys inspect to_s get_values getValues].freeze
+    # The other methods of Tuple and JavaTuple that can read any value.
+    READERS = %w[values value each to_h deconstruct deconstruct_keys inspect to_s get_values getValues].freeze
     private_constant :READERS
 
     class << self
@@ -55,6 +55,17 @@ module Gstorm
       @id = id
       @gstorm_row = row
       @values = [*row]
+    end
+
+    # These two are written out, because flows call them for each tuple and forwarded arguments are slow.
+    def gstorm_values
+      gstorm_decode
+      @values
+    end
+
+    def [](key)
+      gstorm_decode
+      super
     end
 
     READERS.each do |name|
