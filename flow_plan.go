@@ -67,7 +67,7 @@ var (
 type flowState struct {
 	edges  []flowEdge
 	window map[string]any
-	// formerKey has the fields of a group_by after which only steps have come that keep all fields.
+	// formerKey has the fields of a group_by that later steps have ended, none of which aggregates.
 	formerKey Fields
 }
 
@@ -233,7 +233,7 @@ func (p *flowPlanner) add(n *flowNode) *flowNode {
 // keyAfter returns flowState.formerKey after a node that gets f. It warns of an aggregate that was probably meant to have that key.
 func (p *flowPlanner) keyAfter(n *flowNode, f flowState) Fields {
 	switch n.Op {
-	case "filter", "peek", "each", "dedupe", "once":
+	case "filter", "peek", "each", "dedupe", "once", "project", "map", "flat_map", "join", "changes", "finals", "order_by_time":
 		if f.formerKey == nil && f.edges[0].grouping == FieldsGrouping {
 			return f.edges[0].fields
 		}

@@ -131,6 +131,7 @@ func TestMistakesInFlows(t *testing.T) {
 			p.Join(p, gstorm.Joining{On: []string{"user"}, Within: time.Second, Outer: true})
 		},
 		"count has one result for all tuples":                     func(b *gstorm.Builder) { posts(b).GroupBy("user").Filter(all).Count("n") },
+		"sum has one result for all tuples":                       func(b *gstorm.Builder) { posts(b).GroupBy("user").Project("user").Sum("user", "n") },
 		"top: there is no field txt, did you mean text?":          func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Top(3, "txt") },
 		"map can't follow a window":                               func(b *gstorm.Builder) { posts(b).TumblingWindow(time.Second).Map(same, "n") },
 		"persistent_aggregate can't follow a window":              func(b *gstorm.Builder) { gstorm.PersistentAggregate(posts(b).TumblingWindow(time.Second), "n", sizes) },

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/sql/logical"
 )
 
 // A query with functions has several stages, which its user does not know. So it gets one refusal, with the flags for all of them.
@@ -94,7 +96,7 @@ func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
 	case last == nil || !emitsChanges(last):
 	case o.Unused:
 		return strings.Join(resets, " ")
-	case isReadable:
+	case isReadable && onlyStoresItsTable(last):
 		return strings.Join(renames, " ")
 	}
 	return rebuild
@@ -124,8 +126,12 @@ func (d *deciding) effectsOn(last *part, returns bool) effects {
 		return effects{"the view is corrected", mixes("view"), "the view loses its rows"}
 	case emitsChanges(last):
 		changes := effects{
-			rebuild: "it emits no changes of that history, so those of a database since the former version has stopped are lost",
-			rename:  "no change is lost, but the next change of each row has the former version's row as old, with null for a new field",
+			rebuild: "it emits no changes of that history, so those of a database since the former version has stopped are lost. " +
+				"Run the former version with --catch-up first",
+			rename: "no change is lost, but the next change of each row has the former version's row as old, with null for a new field",
+		}
+		if !onlyStoresItsTable(last) {
+			changes.rename = mixes("result") + ", also in the rows that changes emits later"
 		}
 		if returns {
 			changes.reset = "it loads its table again, as a new flow does"
@@ -135,4 +141,13 @@ func (d *deciding) effectsOn(last *part, returns bool) effects {
 		return effects{"the sink is corrected", mixes("sink"), "the sink's totals are overwritten by those of new input, and its other rows stay"}
 	}
 	return effects{"the rows in the sink stay, and new ones follow", mixes("sink"), "the rows in the sink stay, and new ones lack the input so far"}
+}
+
+// onlyStoresItsTable reports whether the only state of a query is the rows of a table, so that each change replaces what the former version has stored.
+func onlyStoresItsTable(query *part) bool {
+	if query.Query == nil {
+		return false
+	}
+	stateful := query.Query.Plan.Root.Nodes(logical.Kind.Stateful)
+	return len(stateful) == 1 && stateful[0].Kind == logical.Changes
 }

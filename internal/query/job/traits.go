@@ -21,7 +21,7 @@ type Traits struct {
 	Delays   bool     // rows wait for the watermark, or for later rows
 	// TimedByInput says that other rows decide at which watermark a result is emitted.
 	TimedByInput bool
-	// OnlyLooksUp says that the whole state of its query is the current rows of tables that it looks up, or what functions make of these.
+	// OnlyLooksUp says that the whole state of its query is the current rows of tables that it looks up, or what it computes from these.
 	OnlyLooksUp bool
 	// Views has the names of the views that it reads, in lower case. It computes their rows itself.
 	Views []string
@@ -116,18 +116,13 @@ func inputTraits(stage *planner.Stage) (inputs []InputTraits) {
 // onlyLooksUp reports whether a node of a stage, and those before it, store nothing but inputs that are whole tables. isLookedUp says that
 // a lookup stores its rows.
 func onlyLooksUp(p *planner.Plan, stage *planner.Stage, n *operator.Node, isLookedUp bool) bool {
-	switch step := n.Operator.(type) {
-	case *operator.Lookup:
-		isPlain := !step.Versioned && !isLookedUp
+	if lookup, is := n.Operator.(*operator.Lookup); is {
+		isPlain := !lookup.Versioned && !isLookedUp
 		return isPlain && onlyLooksUp(p, stage, n.Inputs[0], false) && onlyLooksUp(p, stage, n.Inputs[1], true)
-	case *operator.Upserts, *operator.Calls, *operator.Results:
-		if !isLookedUp {
-			return false
-		}
-	default:
-		if n.Kind().Stateful() {
-			return false
-		}
+	}
+	followsCurrentRows := isLookedUp && !n.GoesByTime() && n.TTL() == nil
+	if n.Kind().Stateful() && !followsCurrentRows {
+		return false
 	}
 	if len(n.Inputs) == 0 && n.Source >= 0 {
 		if in := stage.Inputs[n.Source]; in.Table == nil && in.View == "" {

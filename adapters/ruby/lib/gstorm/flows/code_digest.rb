@@ -5,8 +5,13 @@ module Gstorm
   module CodeDigest
     CLOCK = /\b(Time|Date|DateTime)(\.zone)?\.(now|today|current|yesterday|tomorrow)\b|\.(ago|from_now|past\?|future\?|today\?)/
 
+    # What may precede the definition of a method or constant in its line.
+    BEFORE = /(?:private |[^#\n]*?[;{] *)?/
+
+    HEREDOC = /<<[~-]["'`]?(\w+)/
+
     # Matches at each line that defines a method, module, class or constant. Its text has the following lines that are indented more.
-    DEFINITION = /^(?=(([ \t]*)(?:(?:private |class [\w:]+; *)?def (?:self\.)?(\w+)|(?:module|class) (?:\w+::)*(\w+)|([A-Z]\w*) = ).*(?:\n\2[ \t].*|\n(?=\r?\n)|\n\r)*))/
+    DEFINITION = /^(?=(([ \t]*)(?:#{BEFORE}def (?:self\.)?(\w+)|(?:module|class) (?:\w+::)*(\w+)|#{BEFORE}([A-Z]\w*) = ).*(?:\n\2[ \t].*|\n(?=\r?\n)|\n\r)*))/
 
     # Matches a path, relative to the project, of code that a package manager has installed.
     INSTALLED = %r{(\A|/)(vendor|gems|ruby|\.[^/]+)/}
@@ -20,7 +25,7 @@ module Gstorm
       path, = block&.source_location
       own = own_text(block) or return {}
       require "zlib"
-      text = with_definitions([own, *assignments(own, block)].join("\n"), path).lines.grep_v(/\A\s*#/).join
+      text = with_definitions([own, *assignments(own, block)].join("\n"), path)
       values = values_in(text, block)
       values += settings_in(text, block, values.grep(Module))
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values.select { |value| plain?(value) }.map(&:inspect)]
@@ -46,13 +51,18 @@ module Gstorm
       lines = File.binread(path).lines
       code = (RubyVM::InstructionSequence.of(block) if defined?(RubyVM::InstructionSequence)) or return lines[line - 1]
       first, from, last, to = code.to_a[4][:code_location]
+      following = lines.drop(last)
       lines = lines[(first - 1)..(last - 1)]
       return if lines.nil? || lines.empty?
 
       lines[-1] = lines[-1][0, to]
       lines[0] = lines[0][from..].to_s
-      lines.grep_v(/\A\s*#/).join
+      ending = lines[-1].scan(HEREDOC).flatten.last
+      without_comments([*lines, *(following.take_while { |each| each.strip != ending } if ending)].join)
     end
+
+    # Removes the lines with only a comment, unless they may be the text of a heredoc.
+    def self.without_comments(text) = HEREDOC.match?(text) ? text : text.lines.grep_v(/\A\s*#/).join
 
     # Returns the lines before a block that assign the objects which it captures, because their values can't be compared.
     def self.assignments(text, block)
@@ -76,7 +86,7 @@ module Gstorm
         named, left = left.partition { |_, _, *name| names.include?(name.compact.first) }
         return text if named.empty?
 
-        text = [text, *named.map(&:first)].join("\n")
+        text = [text, *named.map { |definition, *| without_comments(definition) }].join("\n")
       end
     end
 
@@ -138,6 +148,6 @@ module Gstorm
         name == "Set" ? plain?(value.to_a, depth + 1) : %w[Date DateTime ActiveSupport::Duration].include?(name)
       end
     end
-    private_class_method :own_text, :assignments, :with_definitions, :files_of, :required_by, :settings_in, :values_in, :constant, :plain?
+    private_class_method :own_text, :without_comments, :assignments, :with_definitions, :files_of, :required_by, :settings_in, :values_in, :constant, :plain?
   end
 end
