@@ -69,8 +69,15 @@ def _outer_values(function: FunctionType, directory: str) -> list[Any]:
         kind = value if isinstance(value, type) else type(value)
         if _is_from(sys.modules.get(kind.__module__), directory):
             values.extend(getattr(member, "__func__", member) for name, member in vars(kind).items() if name[:2] != "__")
-            values.extend(() if kind is value else getattr(value, "__dict__", {}).values())
+            values.extend(() if kind is value else _constructor_arguments(value))
     return values
+
+
+def _constructor_arguments(value: Any) -> list[Any]:
+    """Returns the attributes of an object that are named as parameters of its class. Others may differ at each start."""
+    code = getattr(type(value).__init__, "__code__", None)
+    parameters = code.co_varnames[:code.co_argcount + code.co_kwonlyargcount] if code else ()
+    return [attribute for name, attribute in getattr(value, "__dict__", {}).items() if name.lstrip("_") in parameters]
 
 
 def _is_from(module: ModuleType | None, directory: str) -> bool:
