@@ -122,10 +122,11 @@ func (g *gate) prepare(ctx context.Context) {
 	if err != nil {
 		g.failures++
 	}
+	givesUp := g.failures >= pruneAttempts && g.hasFiniteInput()
 	switch {
 	case deleted > 0 && err == nil:
 		log.Info("the rebuild has deleted the rows that the result no longer has", slog.Int64("rows", deleted))
-	case err != nil && ctx.Err() == nil && g.failures >= pruneAttempts && g.hasFiniteInput():
+	case err != nil && ctx.Err() == nil && givesUp:
 		cause := fmt.Errorf("the obsolete rows of %s can't be deleted, and the next run resumes the rebuild: %w", g.sink.ID, err)
 		g.Env.Fail(&task.FailedError{Component: g.sink.ID, Task: g.ID, Final: true, Cause: cause})
 	case err != nil && ctx.Err() == nil:

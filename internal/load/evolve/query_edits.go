@@ -153,7 +153,10 @@ func (d *deciding) refuseRivalChanges(o *part) {
 	code := codeOfQueries(d.fresh)
 	for _, rival := range d.fresh {
 		isNewChanges := d.former[rival] == nil && rival.Kind == queryKind && emitsChanges(rival)
-		if isNewChanges && overlap(o.Downstream, rival.Downstream) && d.sameResult(o, rival) && slices.Equal(code[n], code[rival]) {
+		if !isNewChanges || !overlap(o.Downstream, rival.Downstream) {
+			continue
+		}
+		if d.sameResult(o, rival) && slices.Equal(code[n], code[rival]) {
 			d.fail("the stored %s may be the changes at %s or those at %s: add %s if the former is the older one, otherwise %s. "+
 				"Flows that share one step changes need no flag", o.ID, n.of.At, rival.of.At, flag(Rename, o.ID+"="+n.ID), flag(Rename, o.ID+"="+rival.ID))
 		}

@@ -46,7 +46,8 @@ func (d *deciding) explainRefusedQueries() {
 
 // onlyStoresLookupTables reports whether a reset of a query loses nothing, because all its state is loaded again from its sources.
 func (d *deciding) onlyStoresLookupTables(o, n *part) bool {
-	if o.Query == nil || n.Query == nil || !o.Query.Traits().OnlyLooksUp || !n.Query.Traits().OnlyLooksUp {
+	onlyLooksUp := func(version *part) bool { return version.Query != nil && version.Query.Traits().OnlyLooksUp }
+	if !onlyLooksUp(o) || !onlyLooksUp(n) {
 		return false
 	}
 	canBeReplayed := func(spout *part) bool { return spout.Builtin && spout.Offsets }
@@ -69,7 +70,7 @@ func (d *deciding) explainReload(refused refusedStage) (flags string) {
 	return flags
 }
 
-// explainChoices says what each flag does to the target of a query. It returns the flags that lose nothing.
+// explainChoices says what each flag does to the target of a query. It returns the flags that it recommends.
 func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
 	var changes, renames, resets []string
 	isReadable := true

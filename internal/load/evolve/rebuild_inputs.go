@@ -164,7 +164,8 @@ func (r *rebuilding) check(id string) {
 	}
 	isRebuilt := r.branch[id] || slices.Contains(r.spec.Copies, id)
 	wasRunning := r.former(id) != nil && !r.former(id).Unused
-	if emitsChanges(n) && r.isCaptured(id) && (isRebuilt || wasRunning) {
+	emitsCapturedChanges := emitsChanges(n) && r.isCaptured(id)
+	if emitsCapturedChanges && (isRebuilt || wasRunning) {
 		r.doubt("%s is computed from a new snapshot, so it emits none of the changes that the job has not read yet", id)
 	}
 	if !isRebuilt {

@@ -96,7 +96,7 @@ func (r *rebuilding) isNewOutput(e plan.Edge) bool {
 	})
 }
 
-// hadTargetBefore reports whether a query has written the target of a sink before the former version.
+// hadTargetBefore reports whether a query of an older version than the last one has written the target of a sink.
 func (r *rebuilding) hadTargetBefore(sink *part) bool {
 	return sink.Target != "" && slices.ContainsFunc(r.inv.storedParts(r.parts), func(o *part) bool {
 		if o.Query == nil {

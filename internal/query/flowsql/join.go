@@ -74,10 +74,10 @@ func (c *script) join(s *gstorm.TableStep, left, right *relation) *relation {
 	r.origins, r.trustsKey = origins, r.key == nil && (left.trustsKey || right.trustsKey)
 	isInner := !isOuter && s.Options["left"] != true
 	findsOne := func(side int, in *relation) bool { return in.key != nil && containsAll(on[side], in.key) }
-	followsRight := isInner && findsOne(0, left) && right.key != nil && !findsOne(1, right)
+	isOneToMany := findsOne(0, left) && !findsOne(1, right)
 	switch {
 	case !r.updating:
-	case followsRight: // the planner's key also has that of the left side
+	case isInner && isOneToMany && right.key != nil: // the planner's key also has that of the left side
 		r.key = renamed(right.key, names[1])
 	case r.key != nil:
 	case findsOne(0, left) && findsOne(1, right):

@@ -106,7 +106,8 @@ func inputTraits(stage *planner.Stage) (inputs []InputTraits) {
 	for _, in := range stage.Inputs {
 		var input InputTraits
 		if table := in.Table; table != nil {
-			input = InputTraits{Changes: table.Changes, Whole: table.Changes || table.Bounded && (endless || table.Key != nil)}
+			isStaticTable := table.Bounded && (endless || table.Key != nil)
+			input = InputTraits{Changes: table.Changes, Whole: table.Changes || isStaticTable}
 		}
 		inputs = append(inputs, input)
 	}

@@ -142,8 +142,6 @@ func exactNumber(text string) any {
 	return d
 }
 
-// toDate converts a time, a string or a number. A string has the date that it shows, whatever its offset is. Eight digits are year, month and day, as in ISO 8601. Fewer are neither that nor a time since
-// 1970 that anybody means, and fourteen are more likely a date with a time than milliseconds after the year 2286.
 // usualDates has the days of the years 2000 to 2044. Their values need no allocation, and equal ones share their memory.
 var usualDates = func() (days [1 << 14]Date) {
 	for i := range days {
@@ -162,6 +160,8 @@ func boxedDate(d Date) any {
 	return d
 }
 
+// toDate converts a time, a string or a number. A string has the date that it shows, whatever its offset is. Eight digits are year, month and day, as in ISO 8601. Fewer are neither that nor a time since
+// 1970 that anybody means, and fourteen are more likely a date with a time than milliseconds after the year 2286.
 func toDate(v any) Date {
 	if text, isText := v.(string); isText && LooksLikeTime(text) {
 		ToTimestamp(text) // it fails unless the whole text is a time
