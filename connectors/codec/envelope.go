@@ -163,7 +163,8 @@ func (e *envelope) row(c *debezium.Change) ([]any, error) {
 			missing = append(missing, name)
 		}
 	}
-	if missing != nil && !slices.Contains(e.fields, "unchanged") { // null would overwrite the value
+	namesThem := slices.Contains(e.fields, "unchanged") || slices.Contains(e.fields, "unchanged_columns")
+	if missing != nil && !namesThem { // null would overwrite the value
 		return nil, fmt.Errorf("the update lacks the unchanged value of %s: give the table REPLICA IDENTITY FULL, or add unchanged to the option change_fields", strings.Join(missing, ", "))
 	}
 	for _, name := range e.fields {

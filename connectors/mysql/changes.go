@@ -257,7 +257,7 @@ func (c *changes) metadataOf(table string, what change) (values []any, err error
 			values[i] = what.timestamp
 		case name == "snapshot_row":
 			values[i] = what.copied
-		case name == "unchanged":
+		case name == "unchanged", name == "unchanged_columns":
 			values[i] = []any{}
 		case !own:
 		case name == "old":

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // record is a row with the texts that the server has sent. The zero value is no row.
@@ -19,6 +20,8 @@ type record struct {
 	columns   []column
 	values    [][]byte // nil: null
 	unchanged []string // columns whose long values were not sent
+	// reselected says that values has the unchanged ones too, as they were when the change was read.
+	reselected bool
 }
 
 // value returns the text of a column. has is false if it was not sent.
@@ -85,7 +88,7 @@ func (p *published) record(row, old *pglogrepl.TupleData) (r record) {
 	return r
 }
 
-// reselect reads the unchanged values of a row from its table. They stay missing if the row is gone.
+// reselect reads the unchanged values of a row from its table, as they are now. They stay missing if the row is gone.
 func (c *changes) reselect(ctx context.Context, p *published, r *record) error {
 	key := r.key(p.root)
 	if key == nil || len(r.unchanged) == 0 {
@@ -93,9 +96,10 @@ func (c *changes) reselect(ctx context.Context, p *published, r *record) error {
 	}
 	columns := slices.DeleteFunc(slices.Clone(p.root.columns), func(c column) bool { return !slices.Contains(r.unchanged, c.name) })
 	row, err := one(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s WHERE (%s) = %s", quoteAll(namesOf(columns)...), p.root.name, quoteAll(namesOf(p.root.key)...), p.root.keyParameters(0)), key...)
+	readerHasThem := slices.Contains(c.values.Texts("metadata"), rowkind.UnchangedColumns)
 	if row != nil {
-		r.columns, r.values, r.unchanged = append(r.columns, columns...), append(r.values, row...), nil
-	} else if err == nil && !c.warnedOfGoneRow {
+		r.columns, r.values, r.reselected = append(r.columns, columns...), append(r.values, row...), true
+	} else if err == nil && !c.warnedOfGoneRow && !readerHasThem {
 		c.warnedOfGoneRow = true
 		c.task.Logger.Warn("an update lacks long values that it has left unchanged, and its row was deleted since, so they are null until that delete",
 			"table", p.root.name, "columns", r.unchanged, "fix", "ALTER TABLE "+p.root.name+" REPLICA IDENTITY FULL")
@@ -186,7 +190,9 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 			value = timestamp
 		case name == "snapshot_row":
 			value = at.copied
-		case name == "unchanged":
+		case name == "unchanged" && row.reselected:
+			value = []any{}
+		case name == "unchanged", name == rowkind.UnchangedColumns:
 			list := make([]any, len(row.unchanged))
 			for i, column := range row.unchanged {
 				list[i] = column

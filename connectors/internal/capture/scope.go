@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // Scope is what a spout has been told to emit. Offsets store it. The zero value is that of a new or released offset.
@@ -24,14 +25,14 @@ func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []str
 		return next
 	}
 	widened := len(s.Fields) > 0 && (len(next.Fields) == 0 || len(without(next.Fields, s.Fields)) > 0)
+	feedsTable := slices.Contains(v.Texts("metadata"), rowkind.UnchangedColumns) // the edit of its query is checked instead
 	for _, table := range without(next.Tables, resnapshot) {
 		fix := slog.String("fix", "--resnapshot "+shellWord(table))
 		switch {
 		case slices.Contains(s.Former, table):
 			task.Logger.Warn("the table is captured again, and a copy keeps the rows that were deleted in between", slog.String("table", table), fix)
-		case widened && slices.Contains(s.Tables, table):
-			task.Logger.Warn("the option fields has new columns, which the rows that were emitted before lack. That only concerns a copy, and no query or table of a flow",
-				slog.String("table", table), fix)
+		case widened && !feedsTable && slices.Contains(s.Tables, table):
+			task.Logger.Warn("the option fields has new columns, which the rows that were emitted before lack", slog.String("table", table), fix)
 		}
 	}
 	return next

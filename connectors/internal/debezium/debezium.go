@@ -11,7 +11,7 @@ import (
 )
 
 // Fields are the names of what Change.Field returns.
-var Fields = []string{"operation", "table", "timestamp", "old", "unchanged", "snapshot_row"}
+var Fields = []string{"operation", "table", "timestamp", "old", "unchanged", "snapshot_row", "unchanged_columns"}
 
 // operations are those of package broker, by Debezium's codes. A row of a snapshot is an insert.
 var operations = map[string]string{"c": "insert", "r": "insert", "u": "update", "d": "delete", "t": "truncate"}
@@ -43,7 +43,7 @@ func (c *Change) Field(name string) any {
 		if c.Old != nil {
 			return c.Old
 		}
-	case "unchanged":
+	case "unchanged", "unchanged_columns":
 		list := make([]any, len(c.Unchanged))
 		for i, column := range c.Unchanged {
 			list[i] = column

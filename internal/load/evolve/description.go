@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/query/flowsql"
 	"github.com/gstorm/gstorm/internal/query/sharing"
 	"github.com/gstorm/gstorm/internal/value/trait"
 	"github.com/gstorm/gstorm/stream/window"
@@ -69,7 +70,8 @@ type part struct {
 	// The meaning of its state.
 	Target     string          `json:"target,omitempty"`  // what a built-in spout reads, or a sink writes
 	Group      string          `json:"group,omitempty"`   // the name under which a server knows a built-in spout
-	Earlier    string          `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began, or the last other one of a query
+	Earlier    string          `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began
+	Former     []string        `json:"former,omitempty"`  // the other targets that a query has written
 	Columns    []string        `json:"columns,omitempty"` // of a spout that reads its fields by position
 	Offsets    bool            `json:"offsets,omitempty"`
 	Key        []string        `json:"key,omitempty"`       // the fields whose values begin its keys, in that order
@@ -88,6 +90,8 @@ type part struct {
 	Filters *int `json:"filters,omitempty"`
 	// Code has a digest for each step of a function over a table, whose query stores the results.
 	Code []string `json:"code,omitempty"`
+	// Arguments are the fields that such a function gets.
+	Arguments []string `json:"arguments,omitempty"`
 
 	// What tells it from components with the same meaning; see place.go.
 	Label      string   `json:"label,omitempty"`
@@ -146,6 +150,7 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 	}
 	d.KeyTypes, d.Filters = keyTypes(c, d.Key), countFilters(c.Fused)
 	d.Code, _, _ = c.Component.Config.Strings(gstorm.CallCode) // gstorm has written it
+	d.Arguments = flowsql.ArgumentsOf(c.Component.Config)
 	return d
 }
 

@@ -93,7 +93,7 @@ func describeQuery(p *plan.Plan, c *plan.Component) *query {
 
 // isFlowQuery reports whether a component is a stage of the query that computes a table of a flow.
 func isFlowQuery(c *plan.Component) bool {
-	return slices.ContainsFunc(plan.Names(c.Implementation.Options["sql"]), flowsql.IsOutput)
+	return slices.ContainsFunc(plan.Names(c.Implementation.Options["sql"]), job.IsFlowOutput)
 }
 
 // sinkOf returns the sink of the query that has a stage, or nil. In a flow, that is the component to which a table goes.

@@ -176,9 +176,7 @@ func (d *deciding) prepareQuery(o, n *part, t *transfer) {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("%s has written its new target before, which keeps the rows that were deleted in between: %s deletes them",
 			n.ID, rebuildChoice(rebuildName(d.version, n.ID))))
 	}
-	if n.Earlier = o.Earlier; o.Query != nil && o.Query.Target != n.Query.Target {
-		n.Earlier = o.Query.Target
-	}
+	n.Former = formerTargets(o, n)
 	_, had := logical.Lists(u.From.Plan.Root)
 	_, has := logical.Lists(u.To.Plan.Root)
 	n.Expired = has && (o.Expired || !had)

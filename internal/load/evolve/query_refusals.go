@@ -2,10 +2,12 @@ package evolve
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/logical"
+	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
 // A query with functions has several stages, which its user does not know. So it gets one refusal, with the flags for all of them.
@@ -92,7 +94,8 @@ func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
 	if effects.reset != "" {
 		choices = append(choices, strings.Join(resets, " ")+" starts it empty: "+effects.reset)
 	}
-	d.fail("%s: %s. Add one of these flags:\n    %s", o.ID, strings.Join(slices.Compact(changes), "; "), strings.Join(choices, "\n    "))
+	sentences := slices.Concat([]string{strings.Join(slices.Compact(changes), "; ")}, d.lostArguments(o), d.newSinkKey(o, last))
+	d.fail("%s: %s. Add one of these flags:\n    %s", o.ID, strings.Join(sentences, ". "), strings.Join(choices, "\n    "))
 	switch {
 	case last == nil || !emitsChanges(last):
 	case o.Unused:
@@ -101,6 +104,50 @@ func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
 		return strings.Join(renames, " ")
 	}
 	return rebuild
+}
+
+// lostArguments returns a sentence for each function of a stored stage's query that no longer gets one of its fields, as after a join has
+// found the name on both sides. Only a call would show whether the function reads that field.
+func (d *deciding) lostArguments(stage *part) (sentences []string) {
+	for _, function := range d.stored {
+		next := d.next[function]
+		if next == nil || next.Arguments == nil || lastStage(function.ID) != lastStage(stage.ID) {
+			continue
+		}
+		lost := slices.DeleteFunc(slices.Clone(function.Arguments), func(field string) bool { return slices.Contains(next.Arguments, field) })
+		if len(lost) > 0 {
+			sentences = append(sentences, fmt.Sprintf("The step at %s no longer gets %s, so first check that it and later steps only read the fields that it gets now: %s",
+				next.of.At, strings.Join(lost, ", "), strings.Join(next.Arguments, ", ")))
+		}
+	}
+	return sentences
+}
+
+// newSinkKey returns a sentence if a query writes its former table of a database by another key. last is its new last stage, and may be nil.
+func (d *deciding) newSinkKey(stage, last *part) []string {
+	before := find(d.stored, lastStage(stage.ID))
+	if before == nil || last == nil || before.Query == nil || last.Query == nil {
+		return nil
+	}
+	if hasSameSink := last.Query.Target != "" && last.Query.Target == before.Query.Target; !hasSameSink {
+		return nil
+	}
+	was, is := before.Query.Plan.KeyNames(), last.Query.Plan.KeyNames()
+	if was == nil || is == nil {
+		return nil
+	}
+	sink := sinkOf(d.version, last.ID)
+	isSame := slices.Equal(slices.Sorted(slices.Values(was)), slices.Sorted(slices.Values(is)))
+	if isSame || sink == nil || !trait.OfBolt(sink.Implementation.Name).Has(trait.Upserts) {
+		return nil
+	}
+	advice := "give its table that primary key"
+	isStillUnique := !slices.ContainsFunc(is, func(name string) bool { return !slices.Contains(was, name) })
+	hasColumns := !slices.ContainsFunc(was, func(name string) bool { return last.Query.Plan.Column(name) < 0 })
+	if isStillUnique && hasColumns && isFlowQuery(last.of) {
+		advice += ", or name the former key in the sink's option upsert"
+	}
+	return []string{fmt.Sprintf("The key of %s was (%s) and is (%s) now, so first %s", sink.ID, strings.Join(was, ", "), strings.Join(is, ", "), advice)}
 }
 
 // nameToRebuild returns the name of a query's result if that stands for nothing else, and otherwise the id of its stage n. last may be nil.

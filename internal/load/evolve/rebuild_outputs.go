@@ -102,7 +102,7 @@ func (r *rebuilding) hadTargetBefore(sink *part) bool {
 		if o.Query == nil {
 			return false
 		}
-		return o.Earlier == sink.Target || o.Unused && o.Query.Target == sink.Target
+		return slices.Contains(o.Former, sink.Target) || o.Unused && o.Query.Target == sink.Target
 	})
 }
 

@@ -93,7 +93,16 @@ func (d *deciding) mayKeepObsoleteRows(o, n *part) bool {
 	return u.Fills && changed && o.Query != nil && o.Query.Target != "" && targetName(o.Query.Target) == targetName(n.Query.Target)
 }
 
-// returnsToTarget reports whether a query whose result updates writes to the target again that it had before its current one.
+// returnsToTarget reports whether a query whose result updates writes to a target again that it had before its current one.
 func returnsToTarget(o, n *part) bool {
-	return o.Earlier != "" && o.Earlier == n.Query.Target && n.Query.Plan.Updating
+	return slices.Contains(o.Former, n.Query.Target) && n.Query.Plan.Updating
+}
+
+// formerTargets returns part.Former for the successor of a query.
+func formerTargets(o, n *part) []string {
+	targets := slices.Clone(o.Former)
+	if o.Query != nil && o.Query.Target != "" {
+		targets = append(targets, o.Query.Target)
+	}
+	return slices.DeleteFunc(targets, func(target string) bool { return target == n.Query.Target })
 }

@@ -38,6 +38,15 @@ type plannedStep struct {
 	Types  map[string]any `json:"types,omitempty"`
 }
 
+// ArgumentsOf returns the fields that the function of some steps gets, from the configuration of its bolt; nil: it is another component.
+func ArgumentsOf(config gstorm.Config) []string {
+	var p callPlan
+	if text, isCall := config[gstorm.CallSteps].(string); !isCall || json.Unmarshal([]byte(text), &p) != nil {
+		return nil
+	}
+	return p.Arguments
+}
+
 // column is a field between two steps.
 type column struct {
 	value.Field
@@ -133,6 +142,7 @@ func (c *script) call(last int) *relation {
 		return r
 	}
 	r = withKeyOf(in, r)
+	r.optional = nil // its code can give a field a default, or filter the rows without one
 	r.trustsKey = r.trustsKey || slices.ContainsFunc(columns, func(c column) bool { return c.isMade && slices.Contains(r.key, c.Name) })
 	return r
 }

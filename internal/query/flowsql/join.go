@@ -73,6 +73,7 @@ func (c *script) join(s *gstorm.TableStep, left, right *relation) *relation {
 	r := c.view(s, "SELECT %s FROM %s ON %s", strings.Join(items, ", "), joinedTables(s, left, right), strings.Join(conditions, " AND "))
 	r.origins, r.trustsKey = origins, r.key == nil && (left.trustsKey || right.trustsKey)
 	isInner := !isOuter && s.Options["left"] != true
+	r.optional = optionalFields(s, on, [2]*relation{left, right}, names)
 	findsOne := func(side int, in *relation) bool { return in.key != nil && containsAll(on[side], in.key) }
 	isOneToMany := findsOne(0, left) && !findsOne(1, right)
 	switch {
@@ -88,6 +89,19 @@ func (c *script) join(s *gstorm.TableStep, left, right *relation) *relation {
 		r.key = slices.Compact(slices.Sorted(slices.Values(slices.Concat(renamed(left.key, names[0]), renamed(right.key, names[1])))))
 	}
 	return r
+}
+
+// optionalFields returns relation.optional for a join. names is as joinedFields returns it.
+func optionalFields(s *gstorm.TableStep, on [2]gstorm.Fields, sides [2]*relation, names [2]map[string]string) (optional []string) {
+	mayBeMissing := [2]bool{s.Options["outer"] == true, s.Options["outer"] == true || s.Options["left"] == true}
+	for side, in := range sides {
+		for _, field := range in.fields() {
+			if !on[side].Contains(field) && (mayBeMissing[side] || slices.Contains(in.optional, field)) {
+				optional = append(optional, names[side][field])
+			}
+		}
+	}
+	return optional
 }
 
 // joinedTables returns the FROM clause of a join, without its condition.

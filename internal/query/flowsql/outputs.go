@@ -18,13 +18,7 @@ import (
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
-// target is the name of the table into which an output inserts.
-const target = "flow result"
-
-// IsOutput reports whether a statement is the one that emits the rows of an output.
-func IsOutput(statement string) bool {
-	return strings.HasPrefix(statement, "INSERT INTO "+syntax.Quote(target))
-}
+const target = job.FlowTarget
 
 const viewBuiltin = "materialize"
 
@@ -89,12 +83,24 @@ func (c *script) emit(s *gstorm.TableStep, id string, in *relation) *job.Job {
 func (c *script) insert(s *gstorm.TableStep, id string, in *relation, key []string, options map[string]any) *job.Job {
 	declaration := "CREATE TABLE " + syntax.Quote(target)
 	if len(key) > 0 {
-		declaration += " (PRIMARY KEY (" + syntax.QuoteAll(key) + "))"
+		declaration += " (" + columnsOfTarget(in, options) + "PRIMARY KEY (" + syntax.QuoteAll(key) + "))"
 	}
 	c.add(job.Origin{At: s.At, Step: s.Op, Options: options, HasOneRow: key != nil && len(key) == 0 && isFile(options)}, declaration+" WITH ()")
 	last := &c.steps[s.From[0]]
 	c.add(job.Origin{At: cmp.Or(last.At, s.At), Step: last.Op, ID: id}, "INSERT INTO "+syntax.Quote(target)+" SELECT * FROM "+in.name+" "+in.order)
 	return c.compile()
+}
+
+// columnsOfTarget returns the declarations of the columns of a database's table, each with a comma; "" for another target. They convert nothing.
+// With them the query keeps a row with a null key from the sink, which would refuse its insert and again its delete.
+func columnsOfTarget(in *relation, options map[string]any) (declarations string) {
+	if !isDatabase(options) {
+		return ""
+	}
+	for _, name := range in.fields() {
+		declarations += syntax.Quote(name) + " ANY, "
+	}
+	return declarations
 }
 
 func inForm(compiled *job.Job, form changeform.Form) *job.Job {
@@ -147,6 +153,9 @@ func (c *script) toSink(s *gstorm.TableStep, in *relation) *job.Job {
 	}
 	checkKey(s, sink, key, in.lostKey, options)
 	checkDecimals(s, in, options)
+	if i := slices.IndexFunc(key, func(name string) bool { return slices.Contains(in.optional, name) }); i >= 0 && isDatabase(options) {
+		c.warn(s, "%s is in the key of %q, and is null for a row without a partner in the join, which would be a dead letter: give it a default with map first", key[i], sink.ID)
+	}
 	compiled := c.insert(s, s.ID, in, key, options)
 	input := inOrder(s.ID, key)
 	isSink := func(made gstorm.Component) bool { return made.ID == target || made.ID == target+".sink" }
@@ -185,6 +194,10 @@ func tableOptions(impl *gstorm.Implementation) map[string]any {
 		return options
 	}
 	return map[string]any{"connector": "blackhole"}
+}
+
+func isDatabase(options map[string]any) bool {
+	return trait.OfBolt(fmt.Sprint(options["connector"])).Has(trait.Upserts)
 }
 
 func isFile(options map[string]any) bool {

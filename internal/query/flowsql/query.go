@@ -26,6 +26,7 @@ type relation struct {
 
 	trustsKey bool              // a function has made a field of the key, so only its name says that it is unique
 	lostKey   []string          // that of an earlier step, if this one has no key because it lacks a field of it
+	optional  []string          // the fields that an outer join leaves null for a row without a partner, unless a function follows
 	origins   map[string]origin // of the fields that have come through a join
 }
 

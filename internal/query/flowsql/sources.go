@@ -46,11 +46,11 @@ func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) (problems gsto
 		switch {
 		case options["envelope"] != nil:
 			problems = append(problems, checkOperationColumn(c, "change_fields")...)
-			addNames(options, "change_fields", rowkind.Operation, rowkind.SnapshotRow)
+			addNames(options, "change_fields", rowkind.Operation, rowkind.SnapshotRow, rowkind.UnchangedColumns)
 		case trait.OfSpout(c.Implementation.Name).Has(trait.Captures):
 			problems = append(problems, checkOperationColumn(c, "metadata")...)
 			setDefault(options, "start", "first") // a table has the rows that were there before, too
-			addNames(options, "metadata", rowkind.Operation, rowkind.TruncatedPartition, rowkind.SnapshotRow)
+			addNames(options, "metadata", rowkind.Operation, rowkind.TruncatedPartition, rowkind.SnapshotRow, rowkind.UnchangedColumns)
 		case c.Implementation.Name == "kafka" && (len(s.Fields) == 1 || options["key_format"] == "json"):
 			stream.Component = readTombstones(t, c, s.Fields, builtins)
 			continue

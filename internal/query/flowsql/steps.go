@@ -66,7 +66,7 @@ func withKeyOf(in, result *relation) *relation {
 	if result.key == nil && in.key != nil && result.hasAll(in.key) {
 		result.key, result.trustsKey = in.key, in.trustsKey
 	}
-	result.origins, result.lostKey = in.origins, in.lostKey
+	result.origins, result.lostKey, result.optional = in.origins, in.lostKey, in.optional
 	if result.key == nil && in.key != nil {
 		result.lostKey = in.key
 	}
@@ -199,6 +199,7 @@ func (c *script) aggregate(s *gstorm.TableStep, in *relation) *relation {
 	if len(s.By) == 0 && r.key == nil {
 		fail(s, "aggregate needs aggregates, such as sum(n) or count(*)")
 	}
+	r.optional = in.optional
 	return r
 }
 

@@ -123,6 +123,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		_ = readViews(own, views)
 		checkColumns(own, v.Texts(CheckedOption))
 		q := &query{plan: own, stage: own.Stages[number], form: form, numbers: numberWatch{columns: v.Texts(numbersOption)}}
+		q.isOfFlow = slices.ContainsFunc(statements, IsFlowOutput)
 		q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context)
 		q.flow.Observe()
 		if stage.Stateful() {
@@ -197,17 +198,20 @@ type query struct {
 	typed     []*typed.Converter // for each input, of the values of a row; nil: it has no declared types
 	places    [][]int            // for each input, where a tuple has the values of a row
 	keyPlaces []int              // for each input, see requiredKeyPlace
-	change    [1]operator.Change // of the current tuple
-	values    []any              // of the last result
-	exporter  value.Exporter
-	call      callTuple
-	source    *gstorm.Source // of the last tuple
-	input     int            // its number; -1: it is none of the query's
+	// unchangedPlaces has for each input where its tuples have the field rowkind.UnchangedColumns; -1: they have none.
+	unchangedPlaces []int
+	change          [1]operator.Change // of the current tuple
+	values          []any              // of the last result
+	exporter        value.Exporter
+	call            callTuple
+	source          *gstorm.Source // of the last tuple
+	input           int            // its number; -1: it is none of the query's
 
 	context      *gstorm.TaskContext
 	numbers      numberWatch
 	offsets      offsetWatch
 	form         changeform.Form
+	isOfFlow     bool // its statements are those of a flow over tables
 	fromSnapshot bool // the last tuple is a row of a snapshot, or derives from one; only kept for a form with events
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
@@ -234,6 +238,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 			places = append(places, q.sources[i].Fields.Index(field))
 		}
 		q.places, q.keyPlaces = append(q.places, places), append(q.keyPlaces, requiredKeyPlace(in))
+		q.unchangedPlaces = append(q.unchangedPlaces, q.sources[i].Fields.Index(rowkind.UnchangedColumns))
 		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.sources[i].Types, nil, true))
 	}
 	return nil
@@ -259,6 +264,9 @@ func (q *query) borrow() {
 			if operation := in.Table.Changes && column == len(q.places[i])-1; place >= 0 && (operation || q.plan.Reads(in.Table, column)) {
 				wanted[place] = true
 			}
+		}
+		if place := q.unchangedPlaces[i]; place >= 0 {
+			wanted[place] = true
 		}
 		q.viewers[i] = packed.NewViewer(wanted)
 	}
@@ -329,8 +337,28 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		if place := q.keyPlaces[input]; place >= 0 && change.Sign != 0 && change.Row[place] == nil {
 			return nil, badtuple.Mark(fmt.Errorf("its key %s is null or missing, so it would replace all other such rows", table.Key[0].Text))
 		}
+		change.Row[len(change.Row)-1] = q.unchangedColumns(input, values)
 	}
 	return q.change[:], nil
+}
+
+// unchangedColumns returns the last value of a change for operator.Upserts: the places of the columns that the values of a tuple lack.
+func (q *query) unchangedColumns(input int, values []any) any {
+	place := q.unchangedPlaces[input]
+	if place < 0 || place >= len(values) {
+		return nil
+	}
+	names, _ := packed.Portable(values[place]).([]any)
+	if len(names) == 0 {
+		return nil
+	}
+	var columns []any
+	for column, field := range inputFields(q.stage.Inputs[input]) {
+		if slices.Contains(names, any(field)) {
+			columns = append(columns, int64(column))
+		}
+	}
+	return columns
 }
 
 // noteSnapshot sets fromSnapshot for a tuple and its row. It removes the mark from the answer of a call.
@@ -441,11 +469,11 @@ func (q *query) exported(row value.Row, more ...any) []any {
 }
 
 // now returns the processing time in microseconds. Windows go by milliseconds.
-// A harness starts at the next midnight by default. While its clock stands there, now returns the system's time, on which released tests rely.
+// A harness starts at the next midnight by default. While its clock stands there, now returns the system's time, on which released tests of SQL rely.
 func (q *query) now() int64 {
 	const day = 24 * time.Hour
 	now := q.context.Now()
-	if now.UnixMilli()%day.Milliseconds() == 0 && now.Equal(time.Now().Truncate(day).Add(day)) {
+	if isMidnight := now.UnixMilli()%day.Milliseconds() == 0; isMidnight && !q.isOfFlow && now.Equal(time.Now().Truncate(day).Add(day)) {
 		now = time.Now()
 	}
 	return now.UnixMilli() * value.Millisecond

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/sql/syntax"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // flinkFormats are the formats of the built-in components for Flink's names. Those that begin with debezium have changes.
@@ -94,6 +95,7 @@ func (o options) readEnvelope(t *syntax.Table, reading bool) {
 		syntax.Fail(t.Name.At, "%s takes no option change_fields or primary_key: its PRIMARY KEY says which rows change", t.Name.Text)
 	}
 	o["envelope"], o["primary_key"] = "debezium", keyOf(t)
+	o["change_fields"] = []string{Operation, rowkind.UnchangedColumns}
 }
 
 // keyOf returns the columns of a table's primary key, as the columns are spelled.

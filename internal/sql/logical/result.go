@@ -19,8 +19,8 @@ type Result struct {
 func CompareResults(stored, fresh *Plan, byName bool) Result {
 	r := Result{From: places(stored.Columns, fresh.Columns)}
 	for i, column := range fresh.Columns {
-		named := stored.column(column.Name)
-		if named >= 0 && stored.Columns[named].ID == column.ID || r.From[i] < 0 || byName && (named >= 0 || fresh.column(stored.Columns[r.From[i]].Name) >= 0) {
+		named := stored.Column(column.Name)
+		if named >= 0 && stored.Columns[named].ID == column.ID || r.From[i] < 0 || byName && (named >= 0 || fresh.Column(stored.Columns[r.From[i]].Name) >= 0) {
 			r.From[i] = named
 		}
 		if r.From[i] < 0 {
@@ -41,14 +41,23 @@ func CompareResults(stored, fresh *Plan, byName bool) Result {
 	return r
 }
 
-func (p *Plan) column(name string) int {
+// Column returns the place of a column of the result; -1: it has none of that name.
+func (p *Plan) Column(name string) int {
 	return slices.IndexFunc(p.Columns, func(e Expr) bool { return e.Name == name })
+}
+
+// KeyNames returns the names of the columns that identify a row of the result; nil: there are none.
+func (p *Plan) KeyNames() (names []string) {
+	for _, column := range p.Key {
+		names = append(names, p.Columns[column].Name)
+	}
+	return names
 }
 
 func (p *Plan) key() Clause {
 	key := Clause{Name: "the key of the result"}
-	for _, column := range p.Key {
-		key.Items = append(key.Items, Expr{Text: p.Columns[column].Name})
+	for _, name := range p.KeyNames() {
+		key.Items = append(key.Items, Expr{Text: name})
 	}
 	return key
 }

@@ -151,7 +151,7 @@ func expand(c *Context, result []Change, change Change, all []value.Row) []Chang
 }
 
 // Upserts makes a changelog of rows that each replace the one with the same key. A retraction needs only the key, and the sign 0
-// retracts all rows.
+// retracts all rows. Each input row has one more value than the table: null, or a list of the places that an update has left unchanged.
 type Upserts struct {
 	Key  []int
 	Rows *Table
@@ -161,6 +161,13 @@ type Upserts struct {
 
 // Apply implements Operator.
 func (u *Upserts) Apply(_ *Context, _ int, changes []Change) (result []Change) {
+	for i, c := range changes {
+		width := len(c.Row) - 1
+		changes[i].Row = c.Row[:width:width]
+		if unchanged, _ := c.Row[width].([]any); len(unchanged) > 0 && c.Sign > 0 {
+			u.complete(changes[i].Row, unchanged)
+		}
+	}
 	if u.Raw {
 		return changes
 	}
@@ -182,6 +189,20 @@ func (u *Upserts) Apply(_ *Context, _ int, changes []Change) (result []Change) {
 		result = append(result, c)
 	}
 	return result
+}
+
+// complete copies the unchanged values of an update from the row that it replaces. Such a value is never null. Where the stored row lacks it, as
+// after an edit, the update keeps what its source has looked up.
+func (u *Upserts) complete(row value.Row, unchanged []any) {
+	old := u.Rows.Get(keyOf(row, u.Key))
+	for _, item := range unchanged {
+		place, _ := item.(int64)
+		if old != nil && old[place] != nil {
+			row[place] = old[place]
+		} else if row[place] == nil {
+			value.Fail("the update lacks a long value that it has left unchanged, and no earlier row has it: give the source table REPLICA IDENTITY FULL, and update the row again")
+		}
+	}
 }
 
 // Latest keeps one row for each key of a changelog that may have several: the one that was added last.

@@ -342,7 +342,7 @@ func (p *planner) notNull(r *relation, into *syntax.Table, names []syntax.Name) 
 	return r.then(&operator.Check{Valid: func(row value.Row) {
 		for i, index := range indexes {
 			if row[index] == nil {
-				value.Fail("the column %s of %s is null, and was declared NOT NULL or PRIMARY KEY: filter such rows, or use COALESCE", names[i].Text, into.Name.Text)
+				value.Fail("the column %s of %s is null, and is in its key or NOT NULL: filter such rows, or give the column a default first, with COALESCE or a flow's map", names[i].Text, into.Name.Text)
 			}
 		}
 	}}, "Not null: %s", nameColumns(columns))

@@ -150,6 +150,26 @@ func (p *Plan) LogicalOf(n *operator.Node) *logical.Plan {
 	return &logical.Plan{Semantics: logical.Semantics, Root: root, Columns: d.row(notesOf(n).layout), Updating: notesOf(n).updating}
 }
 
+// unchangedColumns returns the last column that the read of a table passes to its operator.Upserts. Of the places that an update has left
+// unchanged it keeps those that this read needs, because the other ones are null in its rows anyway.
+func unchangedColumns(read *operator.Project) eval.Func {
+	last := len(read.Columns)
+	isUnread := func(place any) bool {
+		column, _ := place.(int64)
+		return read.Columns[column] == nil
+	}
+	return func(row value.Row) any {
+		var places []any
+		if last < len(row) {
+			places, _ = row[last].([]any)
+		}
+		if len(places) == 0 {
+			return nil
+		}
+		return slices.DeleteFunc(slices.Clone(places), isUnread)
+	}
+}
+
 // scan reads a table.
 func (p *planner) scan(t *Table, at int) *relation {
 	step := &operator.Project{}
@@ -180,6 +200,7 @@ func (p *planner) scan(t *Table, at int) *relation {
 	}
 	var upserts *operator.Upserts
 	if t.Changes {
+		step.Columns = append(step.Columns, unchangedColumns(step))
 		upserts = &operator.Upserts{Key: r.indexes(key), Rows: p.Store.NewTable()}
 		r = r.then(upserts, "Changes by %s", nameColumns(key))
 		r.updating, r.key = true, key

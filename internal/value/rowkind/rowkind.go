@@ -2,7 +2,10 @@
 // revise the results of its windows. Package tables passes that through a topology.
 package rowkind
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Outline describes the default stream of a bolt. The zero value is for events.
 type Outline struct {
@@ -76,11 +79,13 @@ const (
 	TruncatedPartition = "truncated_partition"
 	// SnapshotRow is true if the change is a part of a snapshot.
 	SnapshotRow = "snapshot_row"
+	// UnchangedColumns lists the long (TOAST) values that an update has not sent. A table takes them from the row that the update replaces.
+	UnchangedColumns = "unchanged_columns"
 )
 
 // IsColumn reports whether a field of a change belongs to its row.
 func IsColumn(field string) bool {
-	return field != Operation && field != TruncatedPartition && field != SnapshotRow
+	return !slices.Contains([]string{Operation, TruncatedPartition, SnapshotRow, UnchangedColumns}, field)
 }
 
 // Upstream is Never for a deduplication before windows that take rows for longer than its own period. It has to know a duplicate for as long as these would count it.

@@ -1,15 +1,18 @@
 'use strict';
 
-const { linesOf, warnOfNearMiss } = require('./missing_field');
+const { isMistake, linesOf, warnOfNearMiss } = require('./missing_field');
 const position = require('./position');
-const { nearMiss } = require('./spelling');
+const { nearMiss, suggestion } = require('./spelling');
 
 /** @import { Place } from './position' */
 
+const CHANGE_FIELDS = ['operation', 'old', 'new', 'initial'];
 // How many rows a task watches. Later ones cost nothing.
 const WATCHED_ROWS = 10_000;
 // The names of properties that code may read: t.name, t['name'], { name }.
 const READ = /(?:\.\s*|\[\s*['"`])([\w$]+)|[{,]\s*([\w$]+)(?=\s*[,}:=])/g;
+// The names that code reads of the rows of a change: c.new.name, c.old?.name, (c.new ?? c.old).name.
+const READ_OF_CHANGE = /\b(?:old|new)[)!]*\??\.([\w$]+)/g;
 // The names whose presence code tests: 'name' in t, Object.hasOwn(t, 'name').
 const TESTED = /['"`]([\w$]+)['"`]\s*in\b|hasOwn[^)]*?['"`]([\w$]+)/g;
 
@@ -64,6 +67,42 @@ class RowTypos {
 }
 
 /**
+ * Returns a function that makes it an error to read a field that a row of a change lacks. As in RowTypos, the row gets hidden getters.
+ * @param {(Function | undefined)[]} handlers that get the changes
+ * @param {Place | undefined} at where they are declared; helpers in that file are covered too
+ * @returns {(row: Record<string, unknown>) => void} all its rows must have the same fields
+ */
+function changeGuard(handlers, at) {
+  /** @type {[name: string, trap: PropertyDescriptor][] | undefined} */
+  let traps;
+  const trapsFor = (/** @type {Record<string, unknown>} */ row) => {
+    const file = ((at && linesOf(at.file)) ?? []).join('\n');
+    const reads = [...file.matchAll(READ_OF_CHANGE)].map(([, name]) => `.${name}`);
+    const tests = [...file.matchAll(TESTED)].map(([text]) => text);
+    const missing = namesIn([...handlers, ...reads, ...tests].join('\n')).filter((name) => !(name in row) && !CHANGE_FIELDS.includes(name));
+    return missing.map((name) => /** @type {[string, PropertyDescriptor]} */ ([name, refusalFor(name, Object.keys(row))]));
+  };
+  return (row) => {
+    for (const [name, trap] of (traps ??= trapsFor(row))) Reflect.defineProperty(row, name, trap);
+  };
+}
+
+/**
+ * Returns a property that behaves like a missing one, but throws if the user's own code reads it by its name.
+ * @param {string} name
+ * @param {string[]} fields
+ * @returns {PropertyDescriptor}
+ */
+function refusalFor(name, fields) {
+  const known = new Set(fields);
+  const get = () => {
+    if (!isMistake(name, get, known, true)) return undefined;
+    throw new RangeError(`the row of the change has no field ${name}${suggestion(name, fields)} (it has: ${fields.join(', ')})`);
+  };
+  return { ...trapFor(name, fields), get };
+}
+
+/**
  * Returns the names of the properties that a source reads without testing for their presence, which a getter would falsify.
  * @param {string} source
  */
@@ -95,4 +134,4 @@ function trapFor(name, fields) {
   };
 }
 
-module.exports = { RowTypos };
+module.exports = { CHANGE_FIELDS, RowTypos, changeGuard };

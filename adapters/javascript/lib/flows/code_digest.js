@@ -1,6 +1,7 @@
 'use strict';
 
 const fs = require('node:fs');
+const { createRequire } = require('node:module');
 const path = require('node:path');
 
 // gstorm notices an edit of a step over a table by a digest. A function does not show its closure, so what it names is found in the files.
@@ -13,7 +14,7 @@ const LITERAL =
 const DECLARATION = /^(?:export )?(?:(?:async )?function|class|const|let) (?<name>\w+)(?<text>.*(?:\r?\n[ \t)\]}].*|\r?\n(?=\r?\n))*)/gm;
 
 /** Matches the head of a loop or a destructuring, whose variables a function may capture. */
-const BINDING = /\bfor \((?:const|let) (.+?) of .+|^(?:export )?const \{([^}]+)\}(?::.+)? = .+/gm;
+const BINDING = /\bfor \((?:const|let) (.+?) of .+|^(?:export )?const [{[]((?:.|\r?\n(?=[ \t}\]]))+?)[}\]](?::.+)? = .+/gm;
 
 /** Matches a last argument that is a name or a call, such as a factory of functions. */
 const LAST_ARGUMENT = /[(,]\s*(\w+(?:\([^()]*\))?)\s*\)/g;
@@ -22,7 +23,10 @@ const LAST_ARGUMENT = /[(,]\s*(\w+(?:\([^()]*\))?)\s*\)/g;
 const MUTATION = /^(?<text>(?:for \(.*\)\s*\{?\s*)?(?<name>\w+)(?:\.(?:set|add|push)\(|(?:\.\w+|\[.*\]) = ).*)/gm;
 
 /** Matches the import of a whole file, or of its default export. */
-const WHOLE_IMPORT = /^(?:import (?:\* as )?|const )(\w+)(?:(?:, \{[^}]*\})? from | = (?:require|await import)\()['"](\.[^'"]+)/gm;
+const WHOLE_IMPORT = /^(?:import (?:\* as )?|const )(\w+)(?:(?:, \{[^}]*\})? from | = (?:require|await import)\()['"]([.#][^'"]+)/gm;
+
+/** Matches an export of what another file of the project has. */
+const REEXPORT = /^export (?:\*|\{)[^;'"]*from ['"]([.#][^'"]+)/gm;
 
 /** Matches the head of a function with a name, or of a callback for each element of a list. */
 const HELPER = /(?:function |const )(?<helper>\w+)(?:<[^>]*>| = )?\((?<parameters>[^()]*)\)/g;
@@ -34,7 +38,7 @@ const ALIAS = /[{,]\s*(?<text>\w+) as (?<name>\w+)(?=[^{}]*\} from )/g;
 const READ_FILE = /\b(?:readFileSync|require)\((?:new URL\()?['"]([^'"]+\.(?:json|ya?ml|csv))['"]/g;
 const VARIABLE = /\b[A-Z][A-Z\d_]+\b/g;
 const LOCAL_TIME = /\.(?:toLocale\w*|toDateString|getFullYear|getMonth|getDate|getDay|getHours)\(/;
-const RELATIVE_IMPORT = /(?:from |require\(|import\()['"](\.\.?\/[^'"]+)/g;
+const OWN_IMPORT = /(?:from |require\(|import\()['"]((?:\.\.?\/|#)[^'"]+)/g;
 const CLOCK = /\bDate\.now\(|\bnew Date\(\)/;
 
 /** @type {Map<string, Record<string, string>[]>} */
@@ -63,8 +67,21 @@ function read(file) {
  * @param {string} name
  */
 function imported(file, name) {
-  const written = path.resolve(path.dirname(file), name);
+  const written = name.startsWith('#') ? subpath(file, name) : path.resolve(path.dirname(file), name);
   return [written, written.replace(/(\.js)?$/, '.ts'), `${written}.js`, `${written}/index.ts`, `${written}/index.js`].find(read) ?? written;
+}
+
+/**
+ * Returns the path that the key imports of package.json has for a name; it is empty if there is none.
+ * @param {string} file
+ * @param {string} name
+ */
+function subpath(file, name) {
+  try {
+    return createRequire(path.resolve(file)).resolve(name);
+  } catch {
+    return '';
+  }
 }
 
 /**
@@ -86,7 +103,7 @@ function filesOf(file) {
   const known = projectFiles.get(file);
   if (known) return known;
   const files = new Set([file]);
-  for (const each of files) for (const [, name] of read(each).matchAll(RELATIVE_IMPORT)) files.add(imported(each, name));
+  for (const each of files) for (const [, name] of read(each).matchAll(OWN_IMPORT)) files.add(imported(each, name));
   projectFiles.set(file, [...files]);
   return [...files];
 }
@@ -107,11 +124,21 @@ function capturedArguments(source, before, files) {
   return files.flatMap((file) => read(file).match(calls) ?? []);
 }
 
+/**
+ * Returns the text of a file, and that of the files whose names it exports too.
+ * @param {string} file
+ */
+function exportsOf(file) {
+  const files = new Set([file]);
+  for (const each of files) for (const [, name] of read(each).matchAll(REEXPORT)) files.add(imported(each, name));
+  return [...files].map(read).join('\n');
+}
+
 /** @param {string} file */
 function declarationsIn(file) {
   const own = read(file);
   const written = [LITERAL, DECLARATION, MUTATION, ALIAS].flatMap((form) => [...own.matchAll(form)].map((match) => match.groups ?? {}));
-  const whole = [...own.matchAll(WHOLE_IMPORT)].map(([, name, from]) => ({ name, text: read(imported(file, from)) }));
+  const whole = [...own.matchAll(WHOLE_IMPORT)].map(([, name, from]) => ({ name, text: exportsOf(imported(file, from)) }));
   const bindings = [...own.matchAll(BINDING)];
   const bound = bindings.flatMap(([text, looped, named]) => ((looped ?? named).match(/\w+/g) ?? []).map((name) => ({ name, text })));
   return [...written, ...whole, ...bound];

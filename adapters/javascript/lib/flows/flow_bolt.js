@@ -7,7 +7,7 @@ const { byNames, isRecord, nestingWarning } = require('../runtime/named_values')
 const { checkReturn } = require('../diagnostics/missing_return');
 const outputs = require('../describe/outputs');
 const { located } = require('../runtime/results');
-const { RowTypos } = require('../diagnostics/row_typos');
+const { CHANGE_FIELDS, RowTypos, changeGuard } = require('../diagnostics/row_typos');
 const { StepMeter } = require('./step_meter');
 const { Decimal } = require('../types/decimal');
 const { decimals } = require('../types/schema');
@@ -188,10 +188,15 @@ function stagesOf(steps, fields) {
   return steps.map((step, at) => {
     const stage = STAGES[step.op](step, fields);
     const [old, next] = [fields.indexOf('old'), fields.indexOf('new')];
+    const getsChanges = step.overTable && CHANGE_FIELDS.every((field) => fields.includes(field));
     fields = step.emits;
     if (at > 0 || !step.overTable || old < 0 || next < 0) return stage;
+    const guard = getsChanges ? changeGuard(steps.map(({ call }) => call), step.at) : undefined;
     return (/** @type {Row[]} */ rows, /** @type {BoltContext} */ ctx) => {
-      for (const row of rows) shareUnchanged(row[old], row[next]);
+      for (const row of rows) {
+        shareUnchanged(row[old], row[next]);
+        if (guard) for (const version of [row[old], row[next]]) if (isRecord(version)) guard(/** @type {any} */ (version));
+      }
       return stage(rows, ctx);
     };
   });
@@ -260,7 +265,9 @@ async function thenUpdate(result, tuple) {
  * @returns {(value: any) => Row}
  */
 function values(step) {
-  const [row, convert] = [untypedValues(step), conversion(step)];
+  const [given, convert] = [untypedValues(step), conversion(step)];
+  /** @type {(value: any) => Row} */
+  const row = step.overTable ? (value) => given(value).map((field) => field ?? null) : given; // as of amount?.times(2)
   return convert === undefined ? row : (value) => convert(row(value));
 }
 
@@ -284,7 +291,7 @@ function warnOfElements(field, value, at) {
  * @param {PlannedStep} step
  * @returns {((row: Row) => Row) | undefined}
  */
-function conversion({ names, types, call, overTable, at: place }) {
+function conversion({ names, types, call, at: place }) {
   if (types === undefined) return undefined;
   const { coercion } = require('../types/coercion');
   const converts = names.map((name) => (Object.hasOwn(types, name) ? coercion(name, types[name]) : undefined));
@@ -292,8 +299,7 @@ function conversion({ names, types, call, overTable, at: place }) {
   return (row) => {
     for (const at of openCollections) warnOfElements(names[at], row[at], place);
     try {
-      const given = overTable ? row.map((value) => value ?? null) : row; // as of amount?.times(2)
-      return converts.map((convert, at) => (convert === undefined ? given[at] : convert(given[at])));
+      return converts.map((convert, at) => (convert === undefined ? row[at] : convert(row[at])));
     } catch (error) {
       throw located(error, call);
     }
