@@ -255,6 +255,10 @@ func (c *changes) metadataOf(table string, what change) (values []any, err error
 			values[i] = table
 		case name == "timestamp":
 			values[i] = what.timestamp
+		case name == "server_time_ms":
+			if c.replay != nil || !what.copied {
+				values[i] = what.timestamp
+			}
 		case name == "snapshot_row":
 			values[i] = what.copied
 		case name == "unchanged", name == "unchanged_columns":

@@ -29,7 +29,7 @@ func Definitions() []catalog.Definition {
 }
 
 // changeFields are those that the option metadata can add.
-var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged", "truncated_partition", "snapshot_row", "unchanged_columns"}
+var changeFields = []string{"operation", "table", "timestamp", "old", "unchanged", "truncated_partition", "snapshot_row", "unchanged_columns", "server_time_ms"}
 
 func changesDefinition() catalog.Definition {
 	return catalog.Definition{
@@ -46,7 +46,7 @@ func changesDefinition() catalog.Definition {
 			{Name: "start", Type: catalog.Text, Default: broker.StartNew, Choices: []string{startFirst, broker.StartNew}, Doc: "`first`: a snapshot of each table as inserts, then its changes; `new`: only the changes after the first start"},
 			broker.MetadataOption(changeFields, ". `operation` is `insert`, `update`, `delete` or `truncate`; `snapshot_row` is true for the changes of a snapshot; `timestamp` is that of the commit, in milliseconds since 1970, which MariaDB has in whole seconds. "+
 				"`old` is the row before an update or delete. For a truncate that leaves other partitions alone it is `{\"partition\": NAME}`, and `truncated_partition` is the name. "+
-				"Without `old`, an update of the key is emitted as a delete and an update. `unchanged` and `unchanged_columns` are always empty"),
+				"Without `old`, an update of the key is emitted as a delete and an update. `unchanged` and `unchanged_columns` are always empty. `server_time_ms` is for the tables of flows and SQL: the time of the commit, or that at which a rebuild has read the row"),
 			{Name: "fields", Type: catalog.Texts, Doc: "the columns whose values are emitted as fields of these names; one that no table has is an error. Without it, the field `value` has an object of all"},
 			capture.KeyOption(),
 			convert.TagDefinition(),

@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -97,7 +98,15 @@ func (c *changes) readReplay(ctx context.Context, tables []*table) error {
 		c.replay.Done.Store(true)
 		return gstorm.ErrFinished
 	}
-	_, err := c.readPage(ctx, tables[0])
+	// The rows of a page are sent while it is read, so their time is taken just before.
+	now, err := c.db.query(ctx, "SELECT CAST(UNIX_TIMESTAMP(NOW(3)) * 1000 AS SIGNED)")
+	if err != nil {
+		return err
+	}
+	if c.snapshot.at, err = strconv.ParseInt(now[0][0], 10, 64); err != nil {
+		return fmt.Errorf("read the server's time: %w", err)
+	}
+	_, err = c.readPage(ctx, tables[0])
 	next := *c.sent
 	next.Number = c.replay.Rows.Add(int64(len(c.messages)))
 	c.sent = &next

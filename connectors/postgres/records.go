@@ -188,6 +188,8 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 			value = at.table
 		case name == "timestamp":
 			value = timestamp
+		case name == rowkind.ServerTime:
+			value = c.serverTime(at, timestamp)
 		case name == "snapshot_row":
 			value = at.copied
 		case name == "unchanged" && row.reselected:

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
@@ -18,7 +20,8 @@ import (
 // of its rows have the number of those in earlier pages as change.number.
 type replay struct {
 	capture.Progress
-	cut *changes // the spout that continues, as of its offset
+	cut    *changes // the spout that continues, as of its offset
+	readAt int64    // by the server's clock, in milliseconds: a time after the last page was read
 }
 
 // Replay implements history.Source.
@@ -95,6 +98,29 @@ func (c *changes) connectReplay(ctx context.Context) error {
 		return explain(err)
 	}
 	return exec(ctx, c.db, "SET row_security = off")
+}
+
+// noteRead is called after a page was read. r may be nil.
+func (r *replay) noteRead(ctx context.Context, db *pgconn.PgConn) error {
+	if r == nil {
+		return nil
+	}
+	row, err := one(ctx, db, "SELECT (extract(epoch FROM clock_timestamp()) * 1000)::int8")
+	if err == nil {
+		r.readAt, err = strconv.ParseInt(string(row[0]), 10, 64)
+	}
+	return err
+}
+
+// serverTime returns the field rowkind.ServerTime of a change with a timestamp.
+func (c *changes) serverTime(at change, timestamp int64) any {
+	switch {
+	case c.replay != nil:
+		return c.replay.readAt
+	case at.copied:
+		return nil
+	}
+	return timestamp
 }
 
 // readReplay returns the next rows of a replay.

@@ -233,6 +233,9 @@ func (c *changes) readPage(ctx context.Context, table *relation) (messages []bro
 		bounds = slices.Concat(bounds, last)
 	}
 	rows, more, err := c.snapshot.pages.read(ctx, c.db, fmt.Sprintf("SELECT %s FROM %s WHERE %s ORDER BY %s", quoteAll(namesOf(columns)...), table.name, where, key), bounds...)
+	if err == nil {
+		err = c.replay.noteRead(ctx, c.db)
+	}
 	if err != nil {
 		return nil, false, err
 	}

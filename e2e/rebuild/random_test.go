@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -78,8 +77,7 @@ func (s *shop) onFiles() {
 
 // onServers uses a real Kafka if GSTORM_TEST_KAFKA has one.
 func (s *shop) onServers(t *testing.T) {
-	server, broker := porttest.Address(t), porttest.Address(t)
-	connectortest.Postgres(t, server)
+	broker := porttest.Address(t)
 	if jars := os.Getenv("GSTORM_TEST_KAFKA"); jars != "" {
 		connectortest.Kafka(t, jars, broker, broker, porttest.Address(t), porttest.Address(t))
 	} else {
@@ -100,21 +98,8 @@ func (s *shop) onServers(t *testing.T) {
 		}
 		s.must(client.ProduceSync(t.Context(), records...).FirstErr())
 	}
-	url := "postgres://app:" + connectortest.Secret + "@" + server + "/postgres"
-	var conn *pgconn.PgConn
-	harness.WaitFor(t, func() bool {
-		conn, err = pgconn.Connect(t.Context(), url)
-		return err == nil
-	})
-	t.Cleanup(func() { _ = conn.Close(t.Context()) })
-	s.change = func(statement string) (lines []string) {
-		results, err := conn.Exec(t.Context(), statement).ReadAll()
-		s.must(err)
-		for _, row := range results[0].Rows {
-			lines = append(lines, string(row[0]))
-		}
-		return lines
-	}
+	url, change := s.postgres(t)
+	s.change = change
 	s.change("CREATE TABLE customers (id INT PRIMARY KEY, region TEXT);" + fillCustomers)
 	s.tables = orderColumns + `('connector' = 'kafka', 'topic' = 'orders', 'properties.bootstrap.servers' = '` + broker + `', 'scan.startup.mode' = 'earliest-offset');` +
 		customers + `('connector' = 'postgres_changes', 'url' = '` + url + `', 'table-name' = 'customers');`

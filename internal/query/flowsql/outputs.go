@@ -247,7 +247,7 @@ func checkKey(s *gstorm.TableStep, sink *gstorm.Component, key, lostKey []string
 	if key != nil {
 		advice = "it has one row, so add a constant field with each before the aggregate, and group by that"
 	} else if trait.OfBolt(sink.Implementation.Name).Has(trait.Upserts) {
-		advice = "keep the fields of the key in all steps, or name the fields that identify a row in the sink's option upsert"
+		advice = "name the fields that identify a row in the sink's option upsert, or keep the fields of the key in all steps. A join in sql has no known key"
 	}
 	if key == nil && lostKey != nil {
 		advice += fmt.Sprintf(". Its key was %s before a step left some of that out", strings.Join(lostKey, ", "))

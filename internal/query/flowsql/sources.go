@@ -50,7 +50,7 @@ func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) (problems gsto
 		case trait.OfSpout(c.Implementation.Name).Has(trait.Captures):
 			problems = append(problems, checkOperationColumn(c, "metadata")...)
 			setDefault(options, "start", "first") // a table has the rows that were there before, too
-			addNames(options, "metadata", rowkind.Operation, rowkind.TruncatedPartition, rowkind.SnapshotRow, rowkind.UnchangedColumns)
+			addNames(options, "metadata", rowkind.Operation, rowkind.TruncatedPartition, rowkind.SnapshotRow, rowkind.UnchangedColumns, rowkind.ServerTime)
 		case c.Implementation.Name == "kafka" && (len(s.Fields) == 1 || options["key_format"] == "json"):
 			stream.Component = readTombstones(t, c, s.Fields, builtins)
 			continue

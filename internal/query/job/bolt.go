@@ -198,21 +198,21 @@ type query struct {
 	typed     []*typed.Converter // for each input, of the values of a row; nil: it has no declared types
 	places    [][]int            // for each input, where a tuple has the values of a row
 	keyPlaces []int              // for each input, see requiredKeyPlace
-	// unchangedPlaces has for each input where its tuples have the field rowkind.UnchangedColumns; -1: they have none.
-	unchangedPlaces []int
-	change          [1]operator.Change // of the current tuple
-	values          []any              // of the last result
-	exporter        value.Exporter
-	call            callTuple
-	source          *gstorm.Source // of the last tuple
-	input           int            // its number; -1: it is none of the query's
+	captured  []capturedFields   // for each input
+	replayEnd int64              // see noteOrigin
+	change    [1]operator.Change // of the current tuple
+	values    []any              // of the last result
+	exporter  value.Exporter
+	call      callTuple
+	source    *gstorm.Source // of the last tuple
+	input     int            // its number; -1: it is none of the query's
 
 	context      *gstorm.TaskContext
 	numbers      numberWatch
 	offsets      offsetWatch
 	form         changeform.Form
 	isOfFlow     bool // its statements are those of a flow over tables
-	fromSnapshot bool // the last tuple is a row of a snapshot, or derives from one; only kept for a form with events
+	fromSnapshot bool // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow
@@ -238,7 +238,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 			places = append(places, q.sources[i].Fields.Index(field))
 		}
 		q.places, q.keyPlaces = append(q.places, places), append(q.keyPlaces, requiredKeyPlace(in))
-		q.unchangedPlaces = append(q.unchangedPlaces, q.sources[i].Fields.Index(rowkind.UnchangedColumns))
+		q.captured = append(q.captured, capturedFieldsOf(q.sources[i].Fields))
 		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.sources[i].Types, nil, true))
 	}
 	return nil
@@ -265,9 +265,7 @@ func (q *query) borrow() {
 				wanted[place] = true
 			}
 		}
-		if place := q.unchangedPlaces[i]; place >= 0 {
-			wanted[place] = true
-		}
+		q.captured[i].want(wanted)
 		q.viewers[i] = packed.NewViewer(wanted)
 	}
 }
@@ -309,9 +307,7 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 	if q.numbers.columns != nil {
 		q.numbers.note(input, &q.stage.Inputs[input], change.Row)
 	}
-	if q.form.IsEvents() {
-		q.noteSnapshot(input, t, change.Row)
-	}
+	isOutdated := q.noteOrigin(input, values, change.Row)
 	if converter := q.typed[input]; converter != nil { // it refuses more than the cast to a column does
 		if err := converter.Values(change.Row); err != nil {
 			return nil, badtuple.Mark(err)
@@ -337,42 +333,9 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		if place := q.keyPlaces[input]; place >= 0 && change.Sign != 0 && change.Row[place] == nil {
 			return nil, badtuple.Mark(fmt.Errorf("its key %s is null or missing, so it would replace all other such rows", table.Key[0].Text))
 		}
-		change.Row[len(change.Row)-1] = q.unchangedColumns(input, values)
+		change.Row[len(change.Row)-1] = q.unchangedColumns(input, values, isOutdated)
 	}
 	return q.change[:], nil
-}
-
-// unchangedColumns returns the last value of a change for operator.Upserts: the places of the columns that the values of a tuple lack.
-func (q *query) unchangedColumns(input int, values []any) any {
-	place := q.unchangedPlaces[input]
-	if place < 0 || place >= len(values) {
-		return nil
-	}
-	names, _ := packed.Portable(values[place]).([]any)
-	if len(names) == 0 {
-		return nil
-	}
-	var columns []any
-	for column, field := range inputFields(q.stage.Inputs[input]) {
-		if slices.Contains(names, any(field)) {
-			columns = append(columns, int64(column))
-		}
-	}
-	return columns
-}
-
-// noteSnapshot sets fromSnapshot for a tuple and its row. It removes the mark from the answer of a call.
-func (q *query) noteSnapshot(input int, t *gstorm.Tuple, row value.Row) {
-	if q.stage.Inputs[input].Table == nil {
-		passed, _ := row[1].(string)
-		row[1], q.fromSnapshot = strings.CutPrefix(passed, callrow.SnapshotMark)
-		return
-	}
-	q.fromSnapshot = false
-	if t.Source.Fields.Contains(rowkind.SnapshotRow) {
-		isSnapshot, _ := t.Value(rowkind.SnapshotRow) // the tuple was decoded before
-		q.fromSnapshot = isSnapshot == true
-	}
 }
 
 // requiredKeyPlace returns where the rows of a table have its primary key, if that is one column with NOT NULL; otherwise -1.

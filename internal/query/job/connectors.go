@@ -192,7 +192,7 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 	if upserts {
 		builtin, metadata = "kafka", o.readUpserts(t.Table, metadata)
 	} else if t.Changes && !o.hasEnvelope() {
-		for _, name := range []string{Operation, rowkind.TruncatedPartition, rowkind.UnchangedColumns} {
+		for _, name := range []string{Operation, rowkind.TruncatedPartition, rowkind.SnapshotRow, rowkind.UnchangedColumns, rowkind.ServerTime} {
 			if !slices.Contains(metadata, name) {
 				metadata = append(metadata, name)
 			}

@@ -174,6 +174,10 @@ type Node struct {
 
 // Flow runs a query. It has one goroutine.
 type Flow struct {
+	// ReplayEnd is stored with the state for the flow's owner: the time up to which a rebuild has read its tables. 0 is not stored.
+	ReplayEnd       int64
+	storedReplayEnd int64
+
 	// ResultTime is the caller's event time for the results of the current Advance. It is stored while the flow is Behind.
 	ResultTime int64
 
@@ -255,6 +259,9 @@ func (f *Flow) link(n *Node) {
 	}
 }
 
+// replayEndKey is the key of Flow.ReplayEnd in the table of the header.
+const replayEndKey = "replay end"
+
 // Changes calls put for each entry of the state that has changed since the last call, or since it was restored. stored is
 // its row as value.AppendRow writes it, or nil if it was deleted. put must not keep it. Entries that are encoded already are returned instead.
 func (f *Flow) Changes(put func(table int, key string, stored []byte)) []keyed.Packed {
@@ -265,6 +272,10 @@ func (f *Flow) Changes(put func(table int, key string, stored []byte)) []keyed.P
 	}
 	if old := f.header.Get(""); f.opened && (len(old) != len(header) || old[0] != header[0] || !slices.Equal(old[2:], header[2:])) {
 		f.header.Set("", &keyed.Entry{Row: header})
+	}
+	if f.ReplayEnd != f.storedReplayEnd {
+		f.storedReplayEnd = f.ReplayEnd
+		f.header.Set(replayEndKey, &keyed.Entry{Key: replayEndKey, Row: value.Row{f.ReplayEnd}})
 	}
 	return f.store.Changes(put)
 }
@@ -284,6 +295,11 @@ func (f *Flow) Restore(table int, key string, stored []byte) bool {
 	}
 	if t != f.header {
 		return true
+	}
+	if key == replayEndKey && len(row) == 1 {
+		end, isTime := row[0].(int64)
+		f.ReplayEnd, f.storedReplayEnd = end, end
+		return isTime
 	}
 	if f.store.Stopped = len(row) == 5; len(row) != 3 && !f.Behind() {
 		return false

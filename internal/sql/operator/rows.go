@@ -161,13 +161,15 @@ type Upserts struct {
 
 // Apply implements Operator.
 func (u *Upserts) Apply(_ *Context, _ int, changes []Change) (result []Change) {
-	for i, c := range changes {
+	complete := changes[:0]
+	for _, c := range changes {
 		width := len(c.Row) - 1
-		changes[i].Row = c.Row[:width:width]
-		if unchanged, _ := c.Row[width].([]any); len(unchanged) > 0 && c.Sign > 0 {
-			u.complete(changes[i].Row, unchanged)
+		unchanged, _ := c.Row[width].([]any)
+		if c.Row = c.Row[:width:width]; len(unchanged) == 0 || c.Sign <= 0 || u.complete(c.Row, unchanged) {
+			complete = append(complete, c)
 		}
 	}
+	changes = complete
 	if u.Raw {
 		return changes
 	}
@@ -191,18 +193,26 @@ func (u *Upserts) Apply(_ *Context, _ int, changes []Change) (result []Change) {
 	return result
 }
 
+// Outdated, among the unchanged places of an update, says that the table has been loaded since. If it lacks the row, a later change removes that.
+const Outdated int64 = -1
+
 // complete copies the unchanged values of an update from the row that it replaces. Such a value is never null. Where the stored row lacks it, as
-// after an edit, the update keeps what its source has looked up.
-func (u *Upserts) complete(row value.Row, unchanged []any) {
+// after an edit, the update keeps what its source has looked up. It returns false if the update is to be skipped.
+func (u *Upserts) complete(row value.Row, unchanged []any) bool {
 	old := u.Rows.Get(keyOf(row, u.Key))
 	for _, item := range unchanged {
-		place, _ := item.(int64)
-		if old != nil && old[place] != nil {
+		switch place, _ := item.(int64); {
+		case place == Outdated:
+		case old != nil && old[place] != nil:
 			row[place] = old[place]
-		} else if row[place] == nil {
+		case row[place] != nil:
+		case slices.Contains(unchanged, any(Outdated)):
+			return false
+		default:
 			value.Fail("the update lacks a long value that it has left unchanged, and no earlier row has it: give the source table REPLICA IDENTITY FULL, and update the row again")
 		}
 	}
+	return true
 }
 
 // Latest keeps one row for each key of a changelog that may have several: the one that was added last.

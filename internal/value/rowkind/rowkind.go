@@ -81,11 +81,14 @@ const (
 	SnapshotRow = "snapshot_row"
 	// UnchangedColumns lists the long (TOAST) values that an update has not sent. A table takes them from the row that the update replaces.
 	UnchangedColumns = "unchanged_columns"
+	// ServerTime is the time of a commit by the database's clock, in milliseconds. For a row that a rebuild reads again it is the time of that
+	// read, and for the rows of other snapshots null. A rebuild's snapshot already has the changes up to its latest time.
+	ServerTime = "server_time_ms"
 )
 
 // IsColumn reports whether a field of a change belongs to its row.
 func IsColumn(field string) bool {
-	return !slices.Contains([]string{Operation, TruncatedPartition, SnapshotRow, UnchangedColumns}, field)
+	return !slices.Contains([]string{Operation, TruncatedPartition, SnapshotRow, UnchangedColumns, ServerTime}, field)
 }
 
 // Upstream is Never for a deduplication before windows that take rows for longer than its own period. It has to know a duplicate for as long as these would count it.

@@ -27,6 +27,7 @@ module Gstorm
       require "zlib"
       text = with_definitions([own, *assignments(own, block)].join("\n"), path)
       values = values_in(text, block)
+      values += constants_in(text, values.grep(Module))
       values += settings_in(text, block, values.grep(Module))
       parts = ["#{negated}#{text.gsub(/\s+/, "")}", *values.select { |value| plain?(value) }.map(&:inspect)]
       parts += values.grep(Hash).map(&:default).select { |default| plain?(default) }.map(&:inspect)
@@ -134,6 +135,12 @@ module Gstorm
       []
     end
 
+    # Returns the values of the constants that a text names without their module, as the methods of a helper module do.
+    def self.constants_in(text, modules)
+      names = text.scan(/(?<![.:\w])[A-Z]\w*/).uniq
+      (modules - [Object]).flat_map { |owner| names.filter_map { |name| constant([owner], name) } }
+    end
+
     def self.constant(modules, name) = modules.find { |owner| owner.const_defined?(name, false) && !owner.autoload?(name) }&.const_get(name)
 
     # Whether a value is small, and is inspected in the same way by each process.
@@ -148,6 +155,7 @@ module Gstorm
         name == "Set" ? plain?(value.to_a, depth + 1) : %w[Date DateTime ActiveSupport::Duration].include?(name)
       end
     end
-    private_class_method :own_text, :without_comments, :assignments, :with_definitions, :files_of, :required_by, :settings_in, :values_in, :constant, :plain?
+    private_class_method :own_text, :without_comments, :assignments, :with_definitions, :files_of, :required_by, :settings_in, :values_in,
+                         :constants_in, :constant, :plain?
   end
 end
