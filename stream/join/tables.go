@@ -27,6 +27,14 @@ func (b *bolt) AwaitTables(inputs []eventtime.TableInput, loaded func() bool) {
 	}
 	isLive := func(in eventtime.TableInput) bool { return in.Untimed && !in.Reloads }
 	b.loading.isLive = b.join.looksUp && slices.ContainsFunc(inputs, isLive)
+	if b.loading.isLive {
+		b.join.onMiss = b.warnOfMiss
+	}
+}
+
+func (b *bolt) warnOfMiss(key string) {
+	b.join.onMiss = nil
+	b.keyTypes.log.Warn(eventtime.MissWarning, "key", key)
 }
 
 // placesOfOperation returns Join.operations.

@@ -212,7 +212,7 @@ func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	for _, t := range w.Own {
 		t.Answers, t.Memory.oldestInFlight = t.NewAnswers(), func() time.Time { return t.InFlight.Oldest() }
 		t.Out = w.newEmitter(t.Component, t.ID, t.held, func() bool { return t.Gate.Closed() || t.Mailbox != nil }) // all tasks of a round would wait
-		if signature := plan.Names(t.Component.Config[gstorm.CallSignature]); signature != nil {
+		if signature := plan.Names(t.Component.Config[gstorm.CallSignature]); signature != nil && !t.Component.OrdersCalls() {
 			obsolete[t.Component] = cmp.Or(obsolete[t.Component], redelivery.NewObsoleteCalls(signature))
 			t.obsolete, t.Out.Watcher = obsolete[t.Component], obsolete[t.Component]
 		}

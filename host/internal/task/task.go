@@ -83,7 +83,7 @@ type Task struct {
 	carried         atomic.Int64  // number of its tuples in the last checkpoint
 	restored        *restoredTree // nil: it has no tuples of an earlier run
 	stuck           stuckTuples
-	obsolete        *redelivery.ObsoleteCalls // nil: the component is no function of SQL
+	obsolete        *redelivery.ObsoleteCalls // nil: the component is no function of SQL, or keeps its calls in order
 	unanchored      func()                    // see unanchoredBy
 	Answers         *intake.Answers
 	InFlight        *intake.InFlight   // nil for spouts

@@ -87,7 +87,8 @@ func (c *script) insert(s *gstorm.TableStep, id string, in *relation, key []stri
 	}
 	c.add(job.Origin{At: s.At, Step: s.Op, Options: options, HasOneRow: key != nil && len(key) == 0 && isFile(options)}, declaration+" WITH ()")
 	last := &c.steps[s.From[0]]
-	c.add(job.Origin{At: cmp.Or(last.At, s.At), Step: last.Op, ID: id}, "INSERT INTO "+syntax.Quote(target)+" SELECT * FROM "+in.name+" "+in.order)
+	origin := job.Origin{At: cmp.Or(last.At, s.At), Step: last.Op, ID: id, KeepsVersions: s.Op == "changes"}
+	c.add(origin, "INSERT INTO "+syntax.Quote(target)+" SELECT * FROM "+in.name+" "+in.order)
 	return c.compile()
 }
 
@@ -247,7 +248,7 @@ func checkKey(s *gstorm.TableStep, sink *gstorm.Component, key, lostKey []string
 	if key != nil {
 		advice = "it has one row, so add a constant field with each before the aggregate, and group by that"
 	} else if trait.OfBolt(sink.Implementation.Name).Has(trait.Upserts) {
-		advice = "name the fields that identify a row in the sink's option upsert, or keep the fields of the key in all steps. A join in sql has no known key"
+		advice = "name the fields that identify a row in the sink's option upsert, or keep the fields of the key in all steps"
 	}
 	if key == nil && lostKey != nil {
 		advice += fmt.Sprintf(". Its key was %s before a step left some of that out", strings.Join(lostKey, ", "))

@@ -60,6 +60,8 @@ type Origin struct {
 	Options map[string]any
 	// HasOneRow gives that table an empty primary key, which SQL can't write.
 	HasOneRow bool
+	// KeepsVersions says that no version of a row may be skipped for a later one, because each makes an event.
+	KeepsVersions bool
 }
 
 // originOf returns the origin of an offset; the zero value if the script has none.
@@ -364,6 +366,9 @@ func (c *compiler) run(s *syntax.Statement, p *planner.Plan, id string) string {
 	first := len(c.Components)
 	statements, calls := c.excerpt(s, p), make([]string, len(p.Stages))
 	reorders, orderKeys := c.reordered(s, p) != nil, p.OrderKeys()
+	if c.originOf(s.At).KeepsVersions {
+		maps.Copy(orderKeys, p.VersionKeys())
+	}
 	for i, stage := range p.Stages {
 		var inputs []gstorm.Input
 		for _, in := range stage.Inputs {

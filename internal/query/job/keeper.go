@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
 // keeper is the bolt of a stage with state.
@@ -54,6 +55,9 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	k.useLateness()
 	k.usePace()
 	k.log = task.Logger
+	if k.isOfFlow && k.log != nil {
+		k.plan.Context.OnFirstMiss = func(key value.Row) { k.log.Warn(eventtime.MissWarning, "key", fmt.Sprint(key)) }
+	}
 	k.latest = time.UnixMilli(1)
 	return k.query.Open(ctx, task)
 }

@@ -69,6 +69,8 @@ type Context struct {
 	Values box.Scratch
 	// Budget limits the work of the query; nil: nothing does.
 	Budget *budget.Budget
+	// OnFirstMiss is called with the key of the first row that a lookup of current rows drops; it may be nil.
+	OnFirstMiss func(key value.Row)
 
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them

@@ -137,6 +137,14 @@ func (l *Lookup) join(c *Context, row value.Row) (result []Change) {
 	if result == nil && l.Outer {
 		return added(l.pair(0, row, nil))
 	}
+	if report := c.OnFirstMiss; result == nil && !l.Versioned && report != nil {
+		c.OnFirstMiss = nil
+		var key value.Row
+		for _, part := range l.Keys[0] {
+			key = append(key, value.Export(part(row)))
+		}
+		report(key)
+	}
 	return result
 }
 

@@ -230,6 +230,19 @@ func (p *Plan) OrderKeys() map[int][]string {
 	return found
 }
 
+// VersionKeys is OrderKeys for a result that needs every version of the rows that update. Their calls keep their order by the row's key.
+func (p *Plan) VersionKeys() map[int][]string {
+	found := map[int][]string{}
+	for i, stage := range p.Stages {
+		walk(stage.Root, 0, func(n *operator.Node, _ int) {
+			if calls, is := n.Operator.(*operator.Calls); is && calls.Key != nil {
+				found[i] = []string{strconv.Itoa(len(stage.passed) + operator.MessageKey)}
+			}
+		})
+	}
+	return found
+}
+
 // findOrderKeys adds the calls from a node down. key is that by which the node's output must be in order; nil: it need not be.
 func (s *Stage) findOrderKeys(n *operator.Node, key []*column, found map[int][]string) {
 	var partition []int

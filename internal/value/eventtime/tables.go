@@ -22,3 +22,7 @@ type TableBolt interface {
 	// its tables had when the run began. A watermark says so too, and may come first.
 	AwaitTables(inputs []TableInput, loaded func() bool)
 }
+
+// MissWarning is for the first tuple that a flow's lookup in a changing table drops. Which ones it drops depends on timing.
+const MissWarning = "the lookup drops a tuple, because its table has no row with that key now. The row may be deleted already, or still be on its way " +
+	"through the source or a function. To keep such tuples, give the join the option left, and call functions after it"
