@@ -19,9 +19,6 @@ const (
 
 	// MessageValues is the number of values that Calls appends to a row.
 	MessageValues
-
-	// MessageKey is the place among them of a text that identifies the row, if Calls has a Key.
-	MessageKey = messageReplaces
 )
 
 // NeedsCall reports whether a row of Calls is added, and so needs a result.

@@ -236,7 +236,10 @@ func (p *Plan) VersionKeys() map[int][]string {
 	for i, stage := range p.Stages {
 		walk(stage.Root, 0, func(n *operator.Node, _ int) {
 			if calls, is := n.Operator.(*operator.Calls); is && calls.Key != nil {
-				found[i] = []string{strconv.Itoa(len(stage.passed) + operator.MessageKey)}
+				found[i] = []string{}
+				for _, column := range calls.Key {
+					found[i] = append(found[i], strconv.Itoa(column))
+				}
 			}
 		})
 	}
