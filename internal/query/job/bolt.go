@@ -143,7 +143,11 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 	if declareRows(&made.Outline, p, stage); form.IsEvents() {
 		made.Rows.Table, made.Rows.Key = false, nil
 	}
-	if roles := stage.LookupRoles(); roles != nil {
+	roles := stage.LookupRoles()
+	if roles == nil && form.IsEvents() {
+		roles = stage.ClockRoles()
+	}
+	if roles != nil {
 		made.Config[gstorm.Lookups] = roles
 	}
 	var errs []error

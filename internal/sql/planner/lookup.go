@@ -146,6 +146,27 @@ func (s *Stage) LookupRoles() []string {
 	return roles
 }
 
+// ClockRoles is LookupRoles for a stage whose changes are events; nil: it does not follow the clock. After a restart now() has to stand
+// still until the backlog is read, or a row would pass a deadline that it has met in time. So the inputs are awaited as tables are.
+func (s *Stage) ClockRoles() (roles []string) {
+	followsClock := false
+	walk(s.Root, 0, func(n *operator.Node, _ int) {
+		_, is := n.Operator.(*operator.CurrentTime)
+		followsClock = followsClock || is
+	})
+	if !followsClock {
+		return nil
+	}
+	for _, in := range s.Inputs {
+		if in.Table != nil && in.Table.HasEventTime() { // its windows need the watermark meanwhile
+			roles = append(roles, eventtime.Stream)
+		} else {
+			roles = append(roles, eventtime.Table)
+		}
+	}
+	return roles
+}
+
 // collectRoles adds the role of each leaf below a node to the uses of its input.
 func collectRoles(n *operator.Node, role string, uses [][]string) {
 	if len(n.Inputs) == 0 && n.Source >= 0 {
