@@ -3,7 +3,6 @@ package multilang
 import (
 	"cmp"
 	"errors"
-	"strconv"
 
 	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
@@ -29,7 +28,8 @@ type batch struct {
 	heads  []head
 	rows   []row
 	others []part
-	puts   []put // and timers
+	puts   []placedPut // and timers
+	odd    []put       // those among them that are not plain
 	fails  []answered
 	acks   []answered
 	fault  error
@@ -60,15 +60,6 @@ type row struct {
 	head     int32 // index in batch.heads
 }
 
-// put is an element of the list of changed states, or of that of timers.
-type put struct {
-	name, key part
-	value     part   // of a state
-	isTimer   bool   // the fields below are about a timer
-	tuple     uint64 // from whose time on after counts; 0: the timer is deleted
-	after     int64  // in milliseconds
-}
-
 // answered is an element of the lists of acks and fails: an ID, or the first and last ID of a range.
 type answered struct {
 	text        []byte
@@ -83,7 +74,7 @@ func (b *batch) reset() {
 	}
 	*b = batch{
 		groups: emptied(b.groups), heads: emptied(b.heads), rows: emptied(b.rows), others: emptied(b.others),
-		puts: emptied(b.puts), fails: emptied(b.fails), acks: emptied(b.acks),
+		puts: emptied(b.puts), odd: emptied(b.odd), fails: emptied(b.fails), acks: emptied(b.acks),
 	}
 }
 
@@ -132,6 +123,9 @@ func (b *batch) row(s *scanner, group int) bool {
 		return ok
 	}
 	b.heads = append(b.heads, head{group: group})
+	if b.plainRow(s) {
+		return true
+	}
 	first := len(b.rows)
 	isHead := true
 	ok := s.elements(func() bool {
@@ -151,6 +145,28 @@ func (b *batch) row(s *scanner, group int) bool {
 	}
 	return ok
 }
+
+// plainRow scans the usual row of a bolt with state, a number and one tuple with plain values. It returns false for any other.
+func (b *batch) plainRow(s *scanner) bool {
+	buf, from := s.buf, s.pos+1
+	comma := from
+	for comma < len(buf) && isDigit(buf[comma]) {
+		comma++
+	}
+	if comma == from || comma == len(buf) || buf[from] == '0' || buf[comma] != ',' {
+		return false
+	}
+	to, arity := plainValues(buf, comma+1)
+	if to == 0 || to == len(buf) || buf[to] != ']' {
+		return false
+	}
+	b.heads[len(b.heads)-1].part.text = buf[from:comma:comma]
+	b.add(row{from: comma + 1, to: to, arity: int32(arity)})
+	s.pos = to + 1
+	return true
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 // plain scans successive tuples with plain values, because most are such. It returns false if the next tuple is not.
 func (b *batch) plain(s *scanner) (found bool) {
@@ -182,10 +198,15 @@ func plainValues(buf []byte, from int) (to, arity int) {
 			i++
 		} else {
 			number := i
+			for i < len(buf) && isDigit(buf[i]) {
+				i++
+			}
+			digits := i
 			for i < len(buf) && isWord(buf[i]) {
 				i++
 			}
-			if !isNumber(buf[number:i]) {
+			isInteger := i == digits && i > number && buf[number] != '0'
+			if !isInteger && !isNumber(buf[number:i]) {
 				return 0, 0
 			}
 		}
@@ -219,47 +240,6 @@ func (b *batch) add(r row) {
 	r.head = int32(len(b.heads) - 1)
 	b.rows = append(b.rows, r)
 	b.heads[r.head].end = len(b.rows)
-}
-
-// changes scans the list of changed states: [state, key, value], or [state, key] for one that is deleted. Timers are
-// [name, key, tuple, milliseconds], or [name, key].
-func (b *batch) changes(s *scanner, timers bool) bool {
-	return b.list(s, func() bool {
-		var parts [4]part
-		n := 0
-		ok := b.list(s, func() bool {
-			p, ok := s.part()
-			if n < len(parts) {
-				parts[n] = p
-			}
-			n++
-			return ok
-		})
-		p := put{name: parts[0], key: parts[1], isTimer: timers}
-		valid := n == 2 || n == 3
-		if timers {
-			valid = n == 2 || n == 4 && p.due(parts[2], parts[3])
-		} else {
-			p.value = parts[2]
-		}
-		switch {
-		case !valid || !p.name.begins('"') || !p.key.begins('['):
-			b.fault = errBatchShape
-		case len(b.puts) == maxBatchParts:
-			b.fault = errBatchSize
-		default:
-			b.puts = append(b.puts, p)
-		}
-		return ok
-	})
-}
-
-// due sets when a timer is due. It returns false if the parts do not say that.
-func (p *put) due(tuple, after part) bool {
-	id, isID := tupleNumber(tuple.text)
-	ms, err := strconv.ParseInt(string(after.text), 10, 64)
-	p.tuple, p.after = id, ms
-	return isID && id > 0 && err == nil
 }
 
 // answers scans a list of IDs and ranges of IDs.
@@ -357,7 +337,7 @@ func (d *decoder) take(m *Message) {
 	}
 	*m = Message{Anchors: m.Anchors[:0]}
 	if n -= len(b.rows); n < len(b.puts) {
-		d.put(m, &b.puts[n])
+		d.put(m, b.puts[n])
 		return
 	}
 	n -= len(b.puts)
@@ -409,16 +389,6 @@ func (d *decoder) row(m *Message, n int) {
 		d.run(m, n)
 	}
 	m.Alike = d.batch.heads[r.head].end - n - m.Tuples
-}
-
-func (d *decoder) put(m *Message, p *put) {
-	m.Command, m.Name = Put, d.name(p.name)
-	m.ID = rawPart(m, p.key, "key")
-	if p.isTimer {
-		m.Command, m.TupleID, m.TupleIDOK, m.After = Timer, p.tuple, p.tuple > 0, p.after
-	} else {
-		m.Tuple = rawPart(m, p.value, "value")
-	}
 }
 
 // run adds the emits to m that follow the n-th, have the same head and as many values, and are plain as well.

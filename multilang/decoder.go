@@ -86,6 +86,8 @@ func (p part) begins(c byte) bool { return len(p.text) > 0 && p.text[0] == c }
 
 // decoder parses messages. It reuses its memory for the next message.
 type decoder struct {
+	lastState string // the name in the last plain put
+
 	scan  scanner
 	parts [numKeys]part
 	iter  *jsoniter.Iterator

@@ -268,17 +268,32 @@ func (v *Values) At(p Place, now int64) any {
 
 // Put is Table.Put for the state.
 func (v *Values) Put(key []byte, value any, now int64) {
-	i, hash := v.find(key)
-	if i == none && value != nil {
-		i = v.add(hash)
-	} else if i == none {
-		if i = uint32(v.Fetch(key)); i == none {
-			return
-		}
+	if i := v.toWrite(key, value == nil); i != none {
+		v.set(i, key, value)
+		v.at(i).written = now
+		v.change(i)
 	}
-	v.set(i, key, value)
-	v.at(i).written = now
-	v.change(i)
+}
+
+// PutText is Put for JSON text, which it copies. An empty text deletes the value.
+func (v *Values) PutText(key []byte, text json.RawMessage, now int64) {
+	if i := v.toWrite(key, len(text) == 0); i != none {
+		v.setEither(i, key, text, nil)
+		v.at(i).written = now
+		v.change(i)
+	}
+}
+
+// toWrite returns the entry of a key, which may be new; none if there is nothing to delete.
+func (v *Values) toWrite(key []byte, deletes bool) uint32 {
+	switch i, hash := v.find(key); {
+	case i != none:
+		return i
+	case deletes:
+		return uint32(v.Fetch(key))
+	default:
+		return v.add(hash)
+	}
 }
 
 // Swap writes a Go value to a place, and returns the one that was there. ok is false if there was none, or if the new value is JSON text: Put
@@ -377,6 +392,15 @@ func (v *Values) unlink(i uint32) {
 
 // set changes the value of an entry.
 func (v *Values) set(i uint32, key []byte, value any) {
+	if raw, isText := value.(json.RawMessage); isText {
+		v.setEither(i, key, raw, nil)
+	} else {
+		v.setEither(i, key, nil, value)
+	}
+}
+
+// setEither is set for a text or a Go value. Without both it deletes.
+func (v *Values) setEither(i uint32, key []byte, raw json.RawMessage, value any) {
 	e := v.at(i)
 	was := e.kind
 	if v.spilled != nil {
@@ -389,12 +413,11 @@ func (v *Values) set(i uint32, key []byte, value any) {
 	case object:
 		*v.object(i) = nil
 	}
-	raw, isText := value.(json.RawMessage)
 	switch {
-	case value == nil || isText && len(raw) == 0:
-		e.kind = deleted
-	case isText:
+	case len(raw) > 0:
 		e.kind = text
+	case value == nil:
+		e.kind = deleted
 	default:
 		e.kind = object
 		if c := v.chunks[(i-1)/chunkSize]; c.objects == nil {

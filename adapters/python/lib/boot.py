@@ -20,6 +20,10 @@ def main() -> None:
     if sys.path[0] != here:  # with PYTHONSAFEPATH Python doesn't add it
         sys.path.insert(0, here)
 
+    from gstorm_boot.bytecode import cache_bytecode
+
+    cache_bytecode(here)
+
     from gstorm_boot.streams import Streams
 
     streams = Streams.take(sys.argv[1] if len(sys.argv) > 1 else "")  # before any other code can print

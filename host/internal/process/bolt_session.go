@@ -47,6 +47,8 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
+	putTime int64 // used by the reader: see put; 0: the last message was no put
+
 	timed        bool      // see task.Task.FeedsEventTime
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
 	batch        [2]uint64 // the first and last anchor of the last emit with several
@@ -165,6 +167,9 @@ func (s *boltSession) serve(ctx context.Context) error {
 // has all of a frame or nothing.
 func (s *boltSession) handleInside(m *multilang.Message) {
 	s.enter()
+	if m.Command != multilang.Put {
+		s.putTime = 0
+	}
 	if s.numbered != nil && s.numbered.handle(m) {
 		s.spoke = true
 		return
@@ -173,6 +178,7 @@ func (s *boltSession) handleInside(m *multilang.Message) {
 }
 
 func (s *boltSession) replyInside() {
+	s.putTime = 0
 	if s.inside {
 		if s.numbered != nil {
 			s.numbered.leaveRows()
@@ -429,9 +435,7 @@ func (s *boltSession) handle(m *multilang.Message) {
 	case multilang.Get:
 		s.answerGet(m)
 	case multilang.Put:
-		if err := s.Memory.Put(m); err != nil {
-			s.ReportLost(s.p.PID(), err.Error())
-		}
+		s.put(m)
 	case multilang.Timer:
 		if err := s.Memory.Timers.Change(m, s.InFlight.Time(m.TupleID)); err != nil {
 			s.ReportLost(s.p.PID(), err.Error())
@@ -446,6 +450,16 @@ func (s *boltSession) handle(m *multilang.Message) {
 		s.heartbeatAnswered(m)
 	default:
 		s.warn("a bolt can't say "+m.Command.String(), slog.String("command", m.Command.String()))
+	}
+}
+
+// put stores a changed state. The puts of a frame share one reading of the clock.
+func (s *boltSession) put(m *multilang.Message) {
+	if s.putTime == 0 {
+		s.putTime = s.Memory.Clock.Now().UnixMilli()
+	}
+	if err := s.Memory.Put(m, s.putTime); err != nil {
+		s.ReportLost(s.p.PID(), err.Error())
 	}
 }
 

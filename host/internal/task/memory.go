@@ -259,8 +259,8 @@ func (m *Memory) Get(asked *multilang.Message) ([][]multilang.StateValue, error)
 // smallValue is the size below which the limit in keys is enough for a cache, so that Put need not look up the former value.
 const smallValue = 256
 
-// Put stores a state that a child process has changed.
-func (m *Memory) Put(changed *multilang.Message) error {
+// Put stores a state that a child process has changed. now is the time of Clock, in milliseconds since 1970.
+func (m *Memory) Put(changed *multilang.Message, now int64) error {
 	if changed.Invalid != nil {
 		return fmt.Errorf("state %q: %w", changed.Name, changed.Invalid)
 	}
@@ -275,21 +275,15 @@ func (m *Memory) Put(changed *multilang.Message) error {
 		return fmt.Errorf("state %q is not declared", changed.Name)
 	}
 	if s := m.Collections[changed.Name]; s != nil {
-		now := m.Clock.Now().UnixMilli()
 		m.ExpireCollections(now)
 		m.Grown.Add(int64(len(changed.Tuple)))
 		return s.Put(key, changed.Tuple, now)
 	}
-	var value any
-	if changed.Tuple != nil {
-		value = json.RawMessage(changed.Tuple)
-	}
-	now := m.Clock.Now().UnixMilli()
 	if len(changed.Tuple) >= smallValue {
 		former, _ := m.Table.Get(changed.Name, key, now).(json.RawMessage)
 		m.Grown.Add(int64(len(changed.Tuple) - len(former)))
 	}
-	m.Table.Put(changed.Name, key, value, now)
+	m.Table.State(changed.Name).PutText(key, changed.Tuple, now)
 	return nil
 }
 

@@ -42,7 +42,7 @@ func (d *deciding) explainRefusedQueries() {
 		}
 	}
 	if advised = slices.Compact(advised); len(advised) > 1 {
-		d.fail("the usual choice for all of these queries is %s", strings.Join(advised, " "))
+		d.fail("the usual choice for the queries above is %s", strings.Join(advised, " "))
 	}
 }
 

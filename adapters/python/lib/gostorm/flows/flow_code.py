@@ -57,26 +57,25 @@ def batch(tuples, first):
 
 # The state is in a local variable. An integer with plain results is finished here, as StateTask would do it.
 _STATEFUL_BATCH = """
-def {name}(tuples, entries, first{more}):
+def {name}(tuples, keys, states, first, has_failed{more}):
     {prologue}
-    number, values, has_failed = first, tuples[0], False
+    number, values = first, tuples[0]
     try:
-        for number, values, entry in zip(numbers(first), tuples, entries):
-            if has_failed and returns(number, entry):
+        for number, values, key in zip(numbers(first), tuples, keys):
+            if has_failed and returns(number, key):
                 continue
             if number >= session.clock_due:
                 session.read_clock(number)
             try:
-                held = entry[0]
-                state, result = held.value, None
+                state, result = states[key], None
 {steps}
                 if type(state) is int and (result is None or {is_plain}):
-                    held.value = held.kept = state
-                    finish((result and (number, result), number, held, state))
+                    finish((result, number, key, state))
                 else:
-                    answer(number, entry, state, result)
+                    answer(number, key, state, result)
+                states[key] = state
             except Exception as error:
-                has_failed = fail(error, number, values, entry)
+                has_failed = fail(error, number, values, key)
     except BaseException:
         stop(number, values)
         raise
@@ -200,8 +199,8 @@ def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dic
 
 
 def stateful_batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
-    """Returns a function that gets the tuples of a batch, the entries of their keys and the number of the first one, and does
-    everything for them. The steps have no flat_map. names: what it uses, see PersistentTask."""
+    """Returns a function that does everything for a batch. It gets the tuples, their keys, a dict with the states of these, the number of
+    the first tuple, and whether a key is blocked. The steps have no flat_map. names: what it uses, see PersistentTask."""
     code = _Code(fields, bolt, depth=4)
     code.names.update(names, numbers=itertools.count)
     code.state = "state"
@@ -218,7 +217,7 @@ def stateful_batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, n
     is_due, counters, totals = code.counting_parts()
     return code.function("counting", _STATEFUL_BATCH.format(
         name="counting", more=", measuring=measuring", epilogue=totals, steps="\n".join(code.only_counting(code.lines)),
-        prologue=f"if {is_due}: return measuring(tuples, entries, first)\n    {counters} = 0", is_plain=is_plain))
+        prologue=f"if {is_due}: return measuring(tuples, keys, states, first, has_failed)\n    {counters} = 0", is_plain=is_plain))
 
 
 class BlockCode:

@@ -136,8 +136,8 @@ class BatchFrame:
                 return f'{{"tuples":[[{"],[".join(texts)}]]}}' if texts else ""
             join = '"],["'.join
             text = "],[".join([f'{head},["{join(row)}"]' for head, row in rows if row])
-            if not _is_plain(text, 2 * sum([len(row) for _, row in rows])):
-                text = "],[".join([f'{head},["{join(row)}"]' if _is_plain("".join(row), 0) else
+            if not is_plain(text, 2 * sum([len(row) for _, row in rows])):
+                text = "],[".join([f'{head},["{join(row)}"]' if is_plain("".join(row), 0) else
                                    f'{head},[{"],[".join(map(_quoted, row))}]' for head, row in rows if row])
             return f'{{"tuples":[[{text}]]}}' if text else ""
         except TypeError:  # there are emits other than texts
@@ -150,7 +150,7 @@ NOBODY = object()  # a head that no emit has
 _PLAIN = bytes(byte if 0x20 <= byte < 0x7f and byte != 0x5c else (byte + 1) % 256 for byte in range(256))
 
 
-def _is_plain(text: str, quotes: int) -> bool:
+def is_plain(text: str, quotes: int) -> bool:
     """Reports whether the texts in a JSON text need no escapes. quotes: how many quotes it has around them."""
     return text.isascii() and text.count('"') == quotes and (data := text.encode()).translate(_PLAIN) == data
 

@@ -1,10 +1,11 @@
 """A frame that has all that came of a call of the component, or nothing."""
 from __future__ import annotations
 
-from itertools import chain
+from itertools import chain, compress
 from json import JSONEncoder
 
 from gostorm.protocol.batch_frame import LIMIT, NOBODY, BatchFrame, taken
+from gostorm.protocol.columns import formatted, placeholder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -29,8 +30,8 @@ class WholeFrame(BatchFrame):
         super().__init__(full)
         self.is_running = False
         self._is_mine = is_mine
-        # For each call of finish the emits, and then the results. A tuple in place of the emits has the number of the handled
-        # tuple, and the plain values of its only emit. It is encoded together with others.
+        # For each call of finish the emits, and then the results. A tuple in place of the emits has the plain values of the only
+        # emit, which is encoded together with others. The first result is then the number of the handled tuple.
         self.finished: list[Any] = []
         self.finished_size = 0  # in characters
 
@@ -61,16 +62,19 @@ class WholeFrame(BatchFrame):
         self.finished_size = 0
         finished, fails = taken(self.finished), taken(self.fails)
         width = 1 + self.results
-        emits = list(filter(None, finished[::width]))
+        emits, numbers = finished[::width], finished[1::width]
+        acks, more = self.more(*[finished[index::width] for index in range(1, width)]) if finished else ([], "")
         if self._takes_all() and self.rows:
             self.size = 0
-            emits += filter(None, [self._take_rows()])
-        acks, more = self.more(*[finished[index::width] for index in range(1, width)]) if finished else ([], "")
+            emits.append(self._take_rows())
+            numbers.append(None)
+        if not all(emits):
+            emits, numbers = list(filter(None, emits)), list(compress(numbers, emits))
         kinds = set(map(type, emits))
         if kinds == {tuple}:
-            return self.message([], fails, acks, f',"emits":[{{"tuples":{_encode(emits)}}}]{more}', sync)
+            return self.message([], fails, acks, f',"emits":[{{"tuples":{_plain_emits(numbers, emits)}}}]{more}', sync)
         if tuple in kinds:
-            emits = [[(each[0], [_encode(each[1])[1:-1]])] if type(each) is tuple else each for each in emits]
+            emits = [[(number, [_encode(each)[1:-1]])] if type(each) is tuple else each for number, each in zip(numbers, emits)]
         return self.message(list(chain.from_iterable(emits)), fails, acks, more, sync)
 
     def more(self, *results: list[Any]) -> tuple[list[int], str]:
@@ -89,3 +93,12 @@ class WholeFrame(BatchFrame):
         self.finished_size += self.size
         self.size = 0
         return rows
+
+
+def _plain_emits(anchors: list[int], rows: list[tuple[Any, ...]]) -> str:
+    """Returns the member tuples of a message, for one row of each anchor."""
+    columns = list(zip(*rows))
+    formats = list(filter(None, map(placeholder, columns)))
+    if len(formats) < len(columns):
+        return _encode(list(zip(anchors, rows)))
+    return f"[{formatted('[%d,[' + ','.join(formats) + ']]', anchors, *columns)}]"

@@ -212,7 +212,10 @@ def objects_of(wanted: type) -> list[Any]:
     """Returns all existing objects of a class."""
     import gc
 
-    return [found for found in gc.get_objects() + frozen_files if issubclass(type(found), wanted)]
+    objects = gc.get_objects() + frozen_files
+    kinds = {id(kind): kind for kind in map(type, objects)}  # asking an abstract class about each object of a large state takes long
+    fitting = {number for number, kind in kinds.items() if issubclass(kind, wanted)}
+    return [found for found in objects if id(type(found)) in fitting] if fitting else []
 
 
 def _forgetting(method: Callable[..., Any]) -> Callable[..., Any]:

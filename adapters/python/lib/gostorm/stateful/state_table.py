@@ -4,8 +4,9 @@ from __future__ import annotations
 import json
 from collections import OrderedDict, deque
 from functools import partial
+from itertools import compress, count
 from json.encoder import encode_basestring_ascii
-from operator import itemgetter
+from operator import itemgetter, not_
 from time import monotonic, time
 
 from gostorm.protocol.wire_values import tagged_value_of, text_of, value_of, without_tags
@@ -37,7 +38,7 @@ class Held:
         self.state = state
         self.ttl = state.ttl
         self.key = key  # as user code gets it
-        self.put = f'["{state.name}",{key_text}'  # the beginning of a change in a message
+        self.put = put_of(state.name, key_text)
         self.value: Any = None  # None: there is none
         self.kept: Any = None  # what the host has or will get: the value, or a tuple with its JSON text if it can change
         self.until = FOREVER  # the time from which the host may have forgotten the value
@@ -61,11 +62,7 @@ class Held:
 
     def to_keep(self) -> Any:
         """Returns the value as it is to be kept. Raises StateError if JSON can't represent it."""
-        value, kind = self.value, type(self.value)
-        if kind is int or value is None or kind is str and value.isascii() or kind is float and value - value == 0:
-            return value
-        text = checked_text(value, self.path)
-        return value if kind in FIXED else (text,)
+        return kept_form(self.value, self.path)
 
     def restore(self) -> None:
         """Forgets what the handler has done to the value."""
@@ -77,7 +74,7 @@ class Held:
         return self.put[len(self.state.name) + 4:]
 
     def path(self) -> str:
-        return _path(self.put)
+        return path_of(self.put)
 
 
 class HeldObject(Held):
@@ -108,7 +105,7 @@ class HeldCollection(Held):
     def load(self, values: dict[str, Any]) -> None:
         state: Any = self.state
         expires = values.get(EXPIRES + state.name)
-        self.value = state.stored(state, partial(_path, self.put), values.get(state.name), expires and expires / 1000)
+        self.value = state.stored(state, partial(path_of, self.put), values.get(state.name), expires and expires / 1000)
 
     def restore(self) -> None:
         self.value.restore()
@@ -124,7 +121,22 @@ class Edits:
         self.put = put
 
 
-def _path(put: str) -> str:
+def kept_form(value: Any, path: Callable[[], str]) -> Any:
+    """Returns a value as Held.kept has it. Raises StateError if JSON can't represent it."""
+    kind = type(value)
+    if kind is int or value is None or kind is str and value.isascii() or kind is float and value - value == 0:
+        return value
+    text = checked_text(value, path)
+    return value if kind in FIXED else (text,)
+
+
+def put_of(name: str, key: str) -> str:
+    """Returns the beginning of a change in a message. key: as JSON text."""
+    return f'["{name}",{key}'
+
+
+def path_of(put: str) -> str:
+    """Returns how errors name the value of a change that begins so."""
     name, key = json.loads(put + "]")
     return f"the state {name} of the key {json.dumps(key)}"
 
@@ -176,17 +188,23 @@ class StateTable:
         if asked != self._evictions:
             self._evictions, self._older, self._entries = asked, self._entries, OrderedDict()
 
+    def clear(self) -> None:
+        """Forgets all entries."""
+        self._entries.clear()
+        self._older.clear()
+
     def entries(self, keys: Sequence[Key]) -> list[Entry]:
         """Returns the entries of keys."""
         self.evict()
         if self._ends:
             self._forget_ended(keys)
         entries = self._entries
-        try:
-            found = list(map(entries.__getitem__, keys))
-        except KeyError:
-            self._load([key for key in dict.fromkeys(keys) if key not in entries])
-            found = list(map(entries.__getitem__, keys))
+        found: list[Any] = list(map(entries.get, keys))
+        if not all(found):
+            missing = list(compress(count(), map(not_, found)))
+            self._load(list(dict.fromkeys([keys[place] for place in missing])))
+            for place in missing:
+                found[place] = entries[keys[place]]
             while self._older and len(entries) + len(self._older) > self._size:
                 self._older.popitem(last=False)
         if 2 * len(entries) > self._size:  # the order only matters when the cache is nearly full

@@ -2,10 +2,12 @@
 from __future__ import annotations
 
 from itertools import count
+from operator import attrgetter
 
 from gostorm.component import declared_states
 from gostorm.errors import StateError
 from gostorm.protocol.batch_frame import LIMIT
+from gostorm.protocol.columns import formatted, placeholder
 from gostorm.protocol.whole_frame import WholeFrame
 from gostorm.protocol.wire_values import text_of
 from gostorm.runtime.bolt_task import BoltTask, new_tuple
@@ -26,6 +28,8 @@ if TYPE_CHECKING:
 CACHE_CONFIG = "gstorm.state.cache"
 CACHE_SIZE = 100_000
 TIMER_STREAM = "__timer"
+
+_put_of = attrgetter("put")
 
 
 class StateFrame(WholeFrame):
@@ -68,10 +72,21 @@ class StateFrame(WholeFrame):
         last.pop(None, None)
         timers = [held for held in last if type(held) is str] if self._has_timers else []
         set_timers = [f"{head}]" if at is None else f"{head},{at}]" for head, at in [(head, last.pop(head)) for head in timers]]
-        puts = [f"{held.put},{kept}]" if type(kept) is int else f"{held.put}]" if kept is None else
-                f"{held.put},{kept[0] if type(kept) is tuple else text_of(kept, str)}]" for held, kept in last.items()]
+        puts = self.puts(list(last), list(last.values())) if last else []
         lists = [f',"{key}":[{",".join(changes)}]' for key, changes in (("puts", puts), ("timers", set_timers)) if changes]
         return [number for number in numbers if number is not None] if None in numbers else numbers, "".join(lists)
+
+    def puts(self, changed: list[Any], values: list[Any]) -> list[str]:
+        """Returns the texts of the changes. changed: the Held of each value."""
+        return put_texts(list(map(_put_of, changed)), values)
+
+
+def put_texts(puts: list[str], values: list[Any]) -> list[str]:
+    """Returns the texts of changes, given their beginnings and their values as they are kept."""
+    if placeholder(values) == "%d":
+        return [formatted("%s,%d]", puts, values)]
+    return [f"{put},{kept}]" if type(kept) is int else f"{put}]" if kept is None else
+            f"{put},{kept[0] if type(kept) is tuple else text_of(kept, str)}]" for put, kept in zip(puts, values)]
 
 
 class StateTask(BoltTask):
@@ -101,7 +116,8 @@ class StateTask(BoltTask):
         has_timers = type(component).gostorm_has_timers()
         held = list(states.values()) or [State()]  # a bolt that only has timers has a key, too
         size = session.config.get(CACHE_CONFIG)  # a test harness sets 0
-        self._table = StateTable(held, CACHE_SIZE if size is None else int(size), session.ask_values, session.inbox)
+        self._cache_size = CACHE_SIZE if size is None else int(size)
+        self._table = StateTable(held, self._cache_size, session.ask_values, session.inbox)
         self._has_one = len(states) == 1 and not has_timers and held[0].ttl is None and held[0].conversion is None
         super().open()
         self._decimals = self._decimal_writers()
@@ -186,19 +202,10 @@ class StateTask(BoltTask):
     def _answer_call(self, number: int, entry: Entry, output: Any, origin: Any) -> None:
         """Adds the ack of a tuple whose handler, origin, has returned, with what that has emitted and changed."""
         frame = self._frame
-        rows: Sequence[Any] = ()
-        if output is not None:
-            if self._emitted:
-                self.warn_of_ignored_result(origin)
-            elif type(output) is list and len(output) == self._result_arity and (row := _plain_row(output, self._decimals)):
-                rows = number, row
-            else:
-                self.emit_output(output)
+        rows = () if output is None and not self._emitted else self._rows_of(output, origin)
         if self._is_refused:
             self._refuse(number, entry)
             return
-        if not rows and (output is not None or self._emitted):
-            rows = frame.cut()
         held = entry[0]
         value = held.value
         kind = type(value) if self._has_one else None  # the usual values take much less time without add
@@ -222,6 +229,17 @@ class StateTask(BoltTask):
             frame.add(rows, number, entry)
         if frame.finished_size >= LIMIT:
             frame.full()
+
+    def _rows_of(self, output: Any, origin: Any) -> Sequence[Any]:
+        """Returns what a handler has emitted and returned, for WholeFrame.finished."""
+        if output is not None:
+            if self._emitted:
+                self.warn_of_ignored_result(origin)
+            elif type(output) is list and len(output) == self._result_arity and (row := _plain_row(output, self._decimals)):
+                return tuple(row)
+            else:
+                self.emit_output(output)
+        return self._frame.cut()
 
     def _fail_call(self, error: Exception, tup: Tuple, number: int, entry: Entry) -> None:
         """Reports the exception of a tuple's handler, and fails the tuple."""
@@ -265,13 +283,17 @@ class StateTask(BoltTask):
 
     def _refuse(self, number: int, entry: Entry) -> None:
         """Fails a tuple and forgets what its handler has done."""
-        self._is_refused = False
-        self._frame.drop()
         for held in entry:
             held.restore()
+        self._fail_key(number, entry[0].key_text())
+
+    def _fail_key(self, number: int, key: str) -> None:
+        """Fails a tuple without its emits, and blocks its key, which is JSON text."""
+        self._is_refused = False
+        self._frame.drop()
         self._frame.fails.append(number)
         if self.session.has("order"):
-            self._blocked[entry[0].key_text()] = number
+            self._blocked[key] = number
 
     def _keys_of(self, message: dict[str, Any]) -> Callable[[Sequence[Any]], Sequence[Key]]:
         """Returns the function that returns the keys of the message's tuples."""

@@ -20,6 +20,7 @@ module Gstorm
       @dump = dump
       @values = []
       @counts = []
+      @has_texts = false # whether @values has one WireValues.inner_text for each row with results
       @lock = Mutex.new # guards the two below, and removals from the two above
       @texts = []
       @encoded = [] # the counts of @texts
@@ -31,15 +32,13 @@ module Gstorm
     # Adds the results of a row, given as the plain values of all.
     def add_plain(values) = add_texts(values.empty? ? [] : [text_of(values)], values.size / @width)
 
-    # Adds the results of a row that are one String each. Returns false, and has added nothing, unless there are some and all are ASCII.
+    # Adds the results of a row that are one String each. Returns false, and has added nothing, unless there are some and all are plain.
+    # A caller of this method must not append to values.
     def add_strings(strings)
-      return false unless !strings.empty? && strings.all?(String) && (text = WireValues.ascii_text(strings))
-
-      @lock.synchronize do
-        encode unless @counts.empty?
-        @texts << text.byteslice(1, text.bytesize - 2)
-        @encoded << strings.size
-      end
+      text = WireValues.inner_text(strings) or return false
+      @has_texts = true
+      @values << text
+      @counts << strings.size
     end
 
     # Fails the next row. That ends a message, because the host explains a failure by the last error.
@@ -79,8 +78,8 @@ module Gstorm
       return if @counts.empty?
 
       counts = @counts.slice!(0, @counts.size)
-      values = @values.slice!(0, counts.sum * @width)
-      @texts << text_of(values) unless values.empty?
+      values = @values.slice!(0, @has_texts ? counts.size - counts.count(0) : counts.sum * @width)
+      @texts << (@has_texts ? "\"#{values.join('","')}\"" : text_of(values)) unless values.empty?
       @encoded.concat(counts)
     end
 

@@ -25,6 +25,7 @@ module Gstorm
 
     # Characters that JSON must escape.
     ESCAPED = /["\\\x00-\x1f]/
+    ESCAPED_CHARACTERS = "\"\x00-\x1f\\\\" # for String#count
     ESCAPED_EXCEPT_QUOTES = /[\\\x00-\x1f]/
 
     # A field or a Struct's member can replace these methods.
@@ -94,10 +95,17 @@ module Gstorm
     # Whether JSON.generate can write the value without conversion.
     def plain?(value) = value.is_a?(String) ? plain_text?(value) : plain_other?(value)
 
-    # Returns the JSON text of an Array of Strings if all are ASCII; otherwise nil.
-    def ascii_text(values)
+    # Returns the JSON text of an Array of Strings without the [" at its beginning and the "] at its end. Returns nil if the Array is empty,
+    # or an element is no plain text.
+    def inner_text(values)
+      return if values.empty? || !values.all?(String)
+
+      text = values.join('","')
+      return unless plain_text?(text)
+      return text if text.count(ESCAPED_CHARACTERS) == 2 * values.size - 2
+
       text = PLAIN.generate(values)
-      text if text.ascii_only?
+      text.byteslice(2, text.bytesize - 4)
     rescue JSON::JSONError, EncodingError
       PLAIN.depth = 0 # it counts the levels of the value that has failed
       nil

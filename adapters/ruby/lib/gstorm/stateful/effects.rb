@@ -17,8 +17,9 @@ module Gstorm
     # The KeyStates of that tuple.
     attr_writer :states
 
-    # typed: the places of the default stream's fields that have a type.
-    def initialize(outbox, typed)
+    # typed: the places of the default stream's fields that have a type. state: the first State of the bolt.
+    def initialize(outbox, typed, state)
+      @state = state
       @outbox = outbox
       @typed = typed
       @outbox.effects = self
@@ -95,6 +96,22 @@ module Gstorm
       @tuple = @plain = nil
     end
 
+    # Like answer, for a key with a KeyStates#record. before: its values before the handler. Returns false, and has done nothing, unless the record
+    # has kept its shape, and the handler has no other effects than plain emits.
+    def answer_record(id, states, before)
+      return false if @rows || @timers || id != @last + 1 || !@emits.empty?
+
+      numbers = @state.shape.changed(states.record, before)
+      return false if numbers.nil?
+
+      head = (states.record_head if numbers)
+      @changes << head << (numbers.unshift(head) if head)
+      @texts << @plain
+      @last = id
+      @tuple = @plain = nil
+      true
+    end
+
     # Acks the tuples of a Lanes::Call, with its emits, changes and timers. Raises a StateError, and has added nothing then.
     def answer_call(call)
       call.lane.states.add_changes(@changes)
@@ -136,8 +153,8 @@ module Gstorm
     end
 
     # Adds the last change of each value to a message, as JSON texts with a comma before each. The host applies a message as a whole, so it
-    # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value: an Integer or JSON text,
-    # or nil to delete. If nothing has changed, both are nil; if there are several changes, they are false and an Array of all elements.
+    # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value: an Integer, JSON text, an
+    # Array of that beginning and the numbers of a record, or nil to delete. If nothing has changed, both are nil; if there are several changes, they are false and an Array of all elements.
     def put(batch, changes)
       last = Hash[*changes]
       last = Hash[*changes.each_slice(2).flat_map { |head, value| head == false ? value : [head, value] }] if last.key?(false)
@@ -146,12 +163,25 @@ module Gstorm
         timers, last = last.partition { |head, _| head.start_with?(TIMER) }.map(&:to_h)
         batch.set_timers(changes_text(timers.transform_keys { |head| head.delete_prefix(TIMER) }))
       end
-      batch.put(last.value?(nil) ? changes_text(last) : format(",%s,%s]" * last.size, *last.flatten))
+      batch.put(changes_text(last))
     end
 
-    def changes_text(changes) = changes.map { |head, value| change(head, value) }.join
+    def changes_text(changes)
+      values = changes.values
+      return "" if values.empty?
+      return format(record_template * values.size, *[].concat(*values)) if values.all?(Array)
+      return format(",%s,%s]" * values.size, *changes.flatten) if values.all? && values.none?(Array)
 
-    def change(head, value) = value.nil? ? ",#{head}]" : ",#{head},#{value}]"
+      changes.map { |head, value| change(head, value) }.join
+    end
+
+    def change(head, value)
+      return format(record_template, *value) if value.is_a?(Array)
+
+      value.nil? ? ",#{head}]" : ",#{head},#{value}]"
+    end
+
+    def record_template = @record_template ||= ",%s,#{@state.shape.template}]"
 
     # Adds @timers to the changes of the tuple.
     def add_timers

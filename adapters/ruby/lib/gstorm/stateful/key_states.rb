@@ -31,6 +31,10 @@ module Gstorm
     # Whether a handler that may have changed the values has failed.
     attr_accessor :forgotten
 
+    # The value of a bolt's only state, while it has the RecordShape of that state. A handler then gets it without read, and Effects#answer_record
+    # finds its changes. Its default is not checked again meanwhile. record_head: see head.
+    attr_reader :record, :record_head
+
     # states: those of the class. json: the Array of the values that are the key, as JSON text.
     def initialize(states, id, key, json, values)
       @states = states
@@ -42,6 +46,7 @@ module Gstorm
       @heads = 2 * states.size # see head
       @defaults = nil # by number; most states have none
       @used = nil # the number of the first value that the current handler has assigned, or may have changed otherwise
+      @record = @record_head = @forgotten = nil
       @others = nil # the numbers of the other ones
     end
 
@@ -88,7 +93,7 @@ module Gstorm
       elsif !used?(number)
         (@others ||= []) << number
       end
-      @values[@digests + number] = nil
+      @record = @values[@digests + number] = nil
       @values[number] = value
     end
 
@@ -102,11 +107,19 @@ module Gstorm
       state = @states[number]
       if Integer === value && state.bare
         list.push(@values[@heads + number] || head(number), value)
+      elsif (text = state.record_text(value, @defaults&.[](number)))
+        add_text(list, number, text)
+        keep_record(value) if @states.size == 1
       elsif (text = state.flat_text(value, @defaults&.[](number)))
-        new_text?(number, text) ? list.push(@values[@heads + number] || head(number), text) : list.push(nil, nil)
+        add_text(list, number, text)
       else
         list.push(*change(number) || [nil, nil])
       end
+    end
+
+    # Has add_changes send the record if the current handler has changed it. before: its values before.
+    def check_record(before)
+      write(0, @record) unless @states[0].shape.changed(@record, before) == false
     end
 
     # Says in how many seconds a value ends.
@@ -117,6 +130,14 @@ module Gstorm
     end
 
     private
+
+    def add_text(list, number, text) = new_text?(number, text) ? list.push(@values[@heads + number] || head(number), text) : list.push(nil, nil)
+
+    def keep_record(value)
+      @record = value
+      @record_head = head(0)
+      @values[@digests] = nil # it will change unseen
+    end
 
     # Like read, for a value that may be new or unconverted, or whose digest is not known.
     def read_first(number, &)

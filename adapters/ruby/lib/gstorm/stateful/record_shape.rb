@@ -21,21 +21,39 @@ module Gstorm
       Tags.decimal_text(value)
     end
 
-    # Defines text(hash), which returns nil for a Hash of another shape. It is made of source code, because loops would take most of its time.
+    # The format of the JSON text, for the numbers of a record.
+    attr_reader :template
+
+    # Defines two methods, which return nil for a Hash of another shape. They are made of source code, because loops would take most of their time.
+    #
+    #   text(hash)            its JSON text
+    #   changed(hash, before) its numbers, as template takes them; false if its values are still those of the Array before
     def initialize(keys)
       places = 0...keys.size
-      members = places.map { |i| "#{"#{"," if i.positive?}#{JSON.generate(keys[i])}:".dump[1...-1]}\#{value#{i}}" }
+      labels = keys.map { |key| "#{JSON.generate(key)}:" }
+      @template = "{#{labels.map { |label| "#{label.gsub("%", "%%")}%s" }.join(",")}}"
+      values = places.map { |i| "value#{i}," }.join
+      has_keys = <<~RUBY
+        return unless hash.size == #{keys.size}
+        #{places.map { |i| "key#{i}," }.join} = hash.keys
+        return unless #{places.map { |i| "#{keys[i].dump} == key#{i}" }.join(" && ")}
+      RUBY
       singleton_class.class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
         # frozen_string_literal: true
         def text(hash)
-          return unless hash.size == #{keys.size}
-
-          #{places.map { |i| "key#{i}," }.join} = hash.keys
-          #{places.map { |i| "value#{i}," }.join} = hash.values
-          return unless #{places.map { |i| "#{keys[i].dump} == key#{i}" }.join(" && ")}
+          #{has_keys}
+          #{values} = hash.values
           return unless #{places.map { |i| "(Integer === value#{i} || (value#{i} = RecordShape.number(value#{i})))" }.join(" && ")}
 
-          "{#{members.join}}"
+          "{#{places.map { |i| "#{labels[i].dump[1...-1]}\#{value#{i}}" }.join(",")}}"
+        end
+
+        def changed(hash, before)
+          #{has_keys}
+          #{values} = values = hash.values
+          return false if #{places.map { |i| "before[#{i}].equal?(value#{i})" }.join(" && ")}
+
+          values if values.all?(Integer) || values.map! { |value| RecordShape.number(value) }.all?
         end
       RUBY
     end

@@ -23,6 +23,9 @@ module Gstorm
     # collection: the subclass of Stored, or nil. default: a Proc that returns the value of a map's missing key, or nil.
     attr_reader :collection, :default
 
+    # The RecordShape of its first Hash; false: that has none; nil: there was no Hash yet.
+    attr_reader :shape
+
     # version: nil for 1. migrations: what converts a value to the next version, by the version that it reads.
     attr_reader :version, :migrations
 
@@ -47,7 +50,7 @@ module Gstorm
       @default = default
       @has_defaults = true # until an initial value has shown otherwise
       @has_tags = false # until a value has one, so that other states are not searched for them
-      @shape = nil # the RecordShape of the first Hash; false: it has none
+      @shape = nil
       versioned
       @json = JSON::State.new(max_nesting: MAX_DEPTH)
     end
@@ -69,18 +72,21 @@ module Gstorm
       @json.generate(@has_tags ? Tags.write(data) : data)
     end
 
+    # Returns the JSON text of a Hash that has the state's shape, and that restorable would return as it is; otherwise nil.
+    def record_text(value, defaults)
+      return unless @bare && !@kind && flat_hash?(value, defaults)
+
+      @shape = RecordShape.of(value) || false if @shape.nil?
+      @shape.text(value) if @shape
+    end
+
     # Returns the JSON text of a decimal, or of a flat Hash or Array, that restorable would return as it is. Otherwise it returns nil, and the
     # caller has to use that and checked_text.
     def flat_text(value, defaults)
       return unless @bare && !@kind
 
       if value.instance_of?(IndifferentHash)
-        has_its_default = defaults ? defaults.in?(value) : value.default.nil? && value.default_proc.nil?
-        return if !has_its_default || value.compare_by_identity?
-
-        @shape = RecordShape.of(value) || false if @shape.nil?
-        text = @shape && @shape.text(value) and return text
-        return unless value.keys.all?(String)
+        return unless flat_hash?(value, defaults) && value.keys.all?(String)
 
         items = value.values
         value = Hash[value] # JSON is faster for a Hash of no subclass
@@ -149,6 +155,12 @@ module Gstorm
     end
 
     private
+
+    def flat_hash?(value, defaults)
+      return false if !value.instance_of?(IndifferentHash) || value.compare_by_identity?
+
+      defaults ? defaults.in?(value) : value.default.nil? && value.default_proc.nil?
+    end
 
     def form(value, defaults) = Restorable.form(value, defaults) { |object| Tags.restorable(object)&.tap { expect_tags } }
 

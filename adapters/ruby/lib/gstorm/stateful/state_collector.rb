@@ -15,7 +15,7 @@ module Gstorm
 
       super(session, context)
       @cache = StateCache.new(session, context, states)
-      @emitter = @outbox = @effects = Effects.new(@outbox, @default.types.typed_places)
+      @emitter = @outbox = @effects = Effects.new(@outbox, @default.types.typed_places, states.first)
     end
 
     # Whether the host wants the tuples back that follow a failed one of their key.

@@ -59,12 +59,15 @@ module Gstorm
         # A source with the name in it, because closures are slower.
         class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
           def #{name}
+            return @gstorm_record if @gstorm_record && Thread.current == @gstorm_thread
+
             states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
             states.read(#{number}) { gstorm_first_#{name} }
           end
 
           def #{name}=(value)
             states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
+            @gstorm_record = nil
             states.defaults(#{number}) { gstorm_first_#{name} } if #{state.conversion ? "value" : "value.is_a?(Enumerable)"}
             states.write(#{number}, value)
           end
@@ -133,11 +136,17 @@ module Gstorm
           states = @gstorm_cache.current(states) if states.forgotten
           @gstorm_states = states
           @gstorm_emitted = false
-          effects.states = states
           effects.tuple = tuple
+          before = (@gstorm_record = states.record)&.values
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
-          if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
+          is_plain = !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
+          next tuple.gstorm_settled = true if is_plain && @gstorm_record && effects.answer_record(id, states, before)
+
+          states.check_record(before) if @gstorm_record
+          @gstorm_record = nil
+          effects.states = states
+          if is_plain
             effects.answer(id, nil)
             tuple.gstorm_settled = true
           else
@@ -150,7 +159,7 @@ module Gstorm
         yield e, tuple
         retry
       ensure
-        @gstorm_tuple = @gstorm_states = @gstorm_plain_id = nil
+        @gstorm_tuple = @gstorm_states = @gstorm_record = @gstorm_plain_id = nil
       end
     end
 
