@@ -90,6 +90,15 @@ def test_a_python_that_is_told_to_be_safe(sources):
     assert sources.describe(TOPOLOGY, env={"PYTHONSAFEPATH": "1", "PYTHONDONTWRITEBYTECODE": "1"}).topology["name"] == "t"
 
 
+def test_only_the_library_is_cached_where_bytecode_is_turned_off(sources, site):
+    cache = os.path.join(sources.folder, "cache")
+    sources.write("site/mine.py", "")
+    env = {**site[1], "PYTHONDONTWRITEBYTECODE": "1", "PYTHONPYCACHEPREFIX": cache}
+    assert sources.describe("import mine, sys\nassert sys.dont_write_bytecode\n" + TOPOLOGY, env=env).topology["name"] == "t"
+    cached = {name.partition(".")[0] for _, _, names in os.walk(cache) for name in names}
+    assert "topology_file" in cached and "mine" not in cached
+
+
 def test_little_is_loaded_for_a_task(sources):
     host = sources.task("import sys\nloaded = set(sys.modules)\n" + TOPOLOGY.replace("def next_tuple(self): pass", """
     def next_tuple(self): return [sorted(loaded | set(sys.modules))]"""), "s", outputs={"default": ["a"]})

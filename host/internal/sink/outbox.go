@@ -351,11 +351,7 @@ func (o *Outbox) Waiting() (tuples int, why string) {
 		tuples += g.Len()
 	}
 	for _, g := range o.next {
-		for i := range g.Len() {
-			if g.Failures(i) > 0 {
-				tuples++
-			}
-		}
+		tuples += g.Failed()
 	}
 	for _, p := range o.batching.parts {
 		if o.batching.backlog || p.retry {

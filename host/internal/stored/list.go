@@ -24,6 +24,7 @@ type List struct {
 	rows    []row
 	sources []*gstorm.Source // in the order of their first tuples
 	text    int              // length of the tuples in the text, with their commas
+	failed  int              // rows with failures
 }
 
 // row is the place of a tuple in the data of its list. It has no pointers, which the garbage collector would have to follow.
@@ -67,6 +68,9 @@ func (l *List) Len() int { return len(l.rows) }
 
 // Failures returns how often the sink has refused a tuple.
 func (l *List) Failures(tuple int) int { return int(l.rows[tuple].failures) }
+
+// Failed returns how many tuples the sink has refused before.
+func (l *List) Failed() int { return l.failed }
 
 // Size returns the size of the list.
 func (l *List) Size() Size { return Size{len(l.rows), len(l.data)} }
@@ -130,6 +134,9 @@ func (l *List) note(s *gstorm.Source, r row) {
 	r.size = uint32(len(l.data) - r.from)
 	l.rows = append(l.rows, r)
 	l.text += r.textLen() + len(",")
+	if r.failures > 0 {
+		l.failed++
+	}
 }
 
 // Append adds the tuples of another list.
@@ -193,4 +200,4 @@ func (l *List) last() row { return l.rows[len(l.rows)-1] }
 // dropLast removes the last tuple from the text. Only AppendText and reset may follow.
 func (l *List) dropLast() { l.rows = l.rows[:len(l.rows)-1] }
 
-func (l *List) reset() { l.data, l.rows, l.sources, l.text = l.data[:0], l.rows[:0], l.sources[:0], 0 }
+func (l *List) reset() { *l = List{data: l.data[:0], rows: l.rows[:0], sources: l.sources[:0]} }

@@ -28,6 +28,7 @@ type keeper struct {
 	late    late.Tuples
 	policy  *late.Policy // nil: the host has none
 	tables  lookupTables
+	commits bool      // the run has checkpoints
 	latest  time.Time // the highest event time so far
 	writer  operator.ViewWriter
 
@@ -54,7 +55,7 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	k.nets, _, _ = task.Config.Bool(gstorm.NetChanges) // it was validated
 	k.useLateness()
 	k.usePace()
-	k.log = task.Logger
+	k.log, k.commits = task.Logger, task.Commits
 	if k.isOfFlow && k.log != nil {
 		k.plan.Context.OnFirstMiss = func(key value.Row) { k.log.Warn(eventtime.MissWarning, "key", fmt.Sprint(key)) }
 	}
@@ -228,6 +229,15 @@ func (k *keeper) emit(changes []operator.Change, at time.Time, out *gstorm.Colle
 	})
 }
 
+// logSnapshot says which events the form changes may lack.
+func (k *keeper) logSnapshot() {
+	if k.commits {
+		k.log.Info("changes leaves out the rows of the snapshot. If this state replaces a lost one, it emits nothing for what has changed in between")
+		return
+	}
+	k.log.Warn("without checkpoints each run takes a new snapshot, so changes emits no events for what has changed between two runs: add --state DIRECTORY")
+}
+
 // Export implements parallel.Query.
 func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64, values []any, deletes bool)) {
 	if k.plan.Shared != "" {
@@ -238,7 +248,7 @@ func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64,
 	if k.stage.Call == nil && k.form != "" {
 		if k.fromSnapshot && k.form == changeform.Changes && !k.leftOut && k.log != nil {
 			k.leftOut = true
-			k.log.Info("changes leaves out the rows of the snapshot. If this state replaces a lost one, it emits nothing for what has changed in between")
+			k.logSnapshot()
 		}
 		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot}
 		writer.Write(changes, func(values []any, deletes bool) { emit(at, values, deletes) })
