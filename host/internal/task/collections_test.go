@@ -19,7 +19,7 @@ func TestAnExpiredCollectionWaitsForTheTuplesInFlight(t *testing.T) {
 		m.oldestInFlight = func() time.Time { return oldest }
 		step := func(edits, want string, entries int) {
 			t.Helper()
-			if err := m.Put(&multilang.Message{Name: "l", ID: key, Tuple: []byte(edits)}); err != nil {
+			if err := m.Put(&multilang.Message{Name: "l", ID: key, Tuple: []byte(edits)}, time.Now().UnixMilli()); err != nil {
 				t.Fatal(err)
 			}
 			if text, err := m.Text("l", key); string(text) != want || err != nil {
@@ -40,7 +40,7 @@ func TestAnExpiredCollectionWaitsForTheTuplesInFlight(t *testing.T) {
 		}
 		oldest = time.Now() // a slow handler reads the list before it expires
 		step(`[[],[0,0,"a"]]`, `["a"]`, 1)
-		if err := m.Put(&multilang.Message{Name: "l", ID: key, Tuple: []byte(`[[1,0,"b"]]`)}); err != nil {
+		if err := m.Put(&multilang.Message{Name: "l", ID: key, Tuple: []byte(`[[1,0,"b"]]`)}, time.Now().UnixMilli()); err != nil {
 			t.Fatal(err)
 		}
 		oldest = time.Time{}

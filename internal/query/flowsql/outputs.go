@@ -251,7 +251,10 @@ func checkKey(s *gstorm.TableStep, sink *gstorm.Component, key, lostKey []string
 		advice = "name the fields that identify a row in the sink's option upsert, or keep the fields of the key in all steps"
 	}
 	if key == nil && lostKey != nil {
-		advice += fmt.Sprintf(". Its key was %s before a step left some of that out. For the rows without a partner in a join, use sql with NOT EXISTS", strings.Join(lostKey, ", "))
+		advice += fmt.Sprintf(". Its key was %s before a step renamed or left out some of that: add a field with each to keep both names. "+
+			"For the rows without a partner in a join, use sql with NOT EXISTS", strings.Join(lostKey, ", "))
+	} else if key == nil {
+		advice += ". There is no key after merge, flat_map, a join in sql, or an outer join on other fields than both keys"
 	}
 	fail(s, "%q replaces and deletes rows by a key, and this table has none: %s", sink.ID, advice)
 }

@@ -199,8 +199,9 @@ def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dic
 
 
 def stateful_batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dict[str, Any]) -> Callable[..., Any]:
-    """Returns a function that does everything for a batch. It gets the tuples, their keys, a dict with the states of these, the number of
-    the first tuple, and whether a key is blocked. The steps have no flat_map. names: what it uses, see PersistentTask."""
+    """Returns a function that does everything for a batch. It gets the tuples, their keys, a dict with their states,
+    the number of the first tuple, and whether a key is blocked. The steps have no flat_map. names: what the function uses, see
+    PersistentTask."""
     code = _Code(fields, bolt, depth=4)
     code.names.update(names, numbers=itertools.count)
     code.state = "state"
@@ -217,7 +218,8 @@ def stateful_batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, n
     is_due, counters, totals = code.counting_parts()
     return code.function("counting", _STATEFUL_BATCH.format(
         name="counting", more=", measuring=measuring", epilogue=totals, steps="\n".join(code.only_counting(code.lines)),
-        prologue=f"if {is_due}: return measuring(tuples, keys, states, first, has_failed)\n    {counters} = 0", is_plain=is_plain))
+        prologue=f"if {is_due}: return measuring(tuples, keys, states, first, has_failed)\n    {counters} = 0",
+        is_plain=is_plain))
 
 
 class BlockCode:

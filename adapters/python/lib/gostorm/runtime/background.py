@@ -213,7 +213,7 @@ def objects_of(wanted: type) -> list[Any]:
     import gc
 
     objects = gc.get_objects() + frozen_files
-    kinds = {id(kind): kind for kind in map(type, objects)}  # asking an abstract class about each object of a large state takes long
+    kinds = {id(kind): kind for kind in map(type, objects)}  # issubclass would take long for a large state
     fitting = {number for number, kind in kinds.items() if issubclass(kind, wanted)}
     return [found for found in objects if id(type(found)) in fitting] if fitting else []
 

@@ -16,8 +16,8 @@ if TYPE_CHECKING:
 
 
 class ValueCache:
-    """Has the bare values of one state. Unlike StateTable it need not see what a handler does with them, so a key takes a fraction
-    of the memory, and of the processor's cache."""
+    """Has the bare values of one state. Unlike StateTable it need not see what a handler does with them, so a key takes
+    a fraction of the memory, and of the processor's cache."""
 
     def __init__(self, name: str, size: int, ask: Callable[[list[str]], list[dict[str, Any]]], inbox: Inbox) -> None:
         """name: that of the state. See StateTable for the others."""

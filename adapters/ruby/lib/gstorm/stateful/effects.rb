@@ -153,8 +153,9 @@ module Gstorm
     end
 
     # Adds the last change of each value to a message, as JSON texts with a comma before each. The host applies a message as a whole, so it
-    # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value: an Integer, JSON text, an
-    # Array of that beginning and the numbers of a record, or nil to delete. If nothing has changed, both are nil; if there are several changes, they are false and an Array of all elements.
+    # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value. That is an Integer,
+    # JSON text, nil to delete, or for a record an Array of that beginning and its numbers. If nothing has changed, both are nil; if there
+    # are several changes, they are false and an Array of all elements.
     def put(batch, changes)
       last = Hash[*changes]
       last = Hash[*changes.each_slice(2).flat_map { |head, value| head == false ? value : [head, value] }] if last.key?(false)
@@ -163,25 +164,18 @@ module Gstorm
         timers, last = last.partition { |head, _| head.start_with?(TIMER) }.map(&:to_h)
         batch.set_timers(changes_text(timers.transform_keys { |head| head.delete_prefix(TIMER) }))
       end
-      batch.put(changes_text(last))
+      records = last.values.grep(Array)
+      batch.put(format(",%s,#{@state.shape.template}]" * records.size, *[].concat(*records))) unless records.empty?
+      return if records.size == last.size
+
+      batch.put(changes_text(records.empty? ? last : last.reject { |_, value| value.is_a?(Array) }))
     end
 
     def changes_text(changes)
-      values = changes.values
-      return "" if values.empty?
-      return format(record_template * values.size, *[].concat(*values)) if values.all?(Array)
-      return format(",%s,%s]" * values.size, *changes.flatten) if values.all? && values.none?(Array)
-
-      changes.map { |head, value| change(head, value) }.join
+      changes.values.all? ? format(",%s,%s]" * changes.size, *changes.flatten) : changes.map { |head, value| change(head, value) }.join
     end
 
-    def change(head, value)
-      return format(record_template, *value) if value.is_a?(Array)
-
-      value.nil? ? ",#{head}]" : ",#{head},#{value}]"
-    end
-
-    def record_template = @record_template ||= ",%s,#{@state.shape.template}]"
+    def change(head, value) = value.nil? ? ",#{head}]" : ",#{head},#{value}]"
 
     # Adds @timers to the changes of the tuple.
     def add_timers

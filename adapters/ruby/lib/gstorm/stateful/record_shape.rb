@@ -21,7 +21,7 @@ module Gstorm
       Tags.decimal_text(value)
     end
 
-    # The format of the JSON text, for the numbers of a record.
+    # The format of the JSON text, for all numbers that changed has returned so far.
     attr_reader :template
 
     # Defines two methods, which return nil for a Hash of another shape. They are made of source code, because loops would take most of their time.
@@ -31,7 +31,7 @@ module Gstorm
     def initialize(keys)
       places = 0...keys.size
       labels = keys.map { |key| "#{JSON.generate(key)}:" }
-      @template = "{#{labels.map { |label| "#{label.gsub("%", "%%")}%s" }.join(",")}}"
+      @template, @any_template = %w[%d %s].map { |directive| "{#{labels.map { |label| label.gsub("%", "%%") + directive }.join(",")}}" }
       values = places.map { |i| "value#{i}," }.join
       has_keys = <<~RUBY
         return unless hash.size == #{keys.size}
@@ -52,8 +52,10 @@ module Gstorm
           #{has_keys}
           #{values} = values = hash.values
           return false if #{places.map { |i| "before[#{i}].equal?(value#{i})" }.join(" && ")}
+          return values if values.all?(Integer)
 
-          values if values.all?(Integer) || values.map! { |value| RecordShape.number(value) }.all?
+          @template = @any_template
+          values if values.map! { |value| RecordShape.number(value) }.all?
         end
       RUBY
     end
