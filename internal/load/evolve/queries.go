@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/query/flowsql"
+	"github.com/gstorm/gstorm/internal/query/flowtarget"
 	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 )
@@ -93,7 +94,7 @@ func describeQuery(p *plan.Plan, c *plan.Component) *query {
 
 // isFlowQuery reports whether a component is a stage of the query that computes a table of a flow.
 func isFlowQuery(c *plan.Component) bool {
-	return slices.ContainsFunc(plan.Names(c.Implementation.Options["sql"]), job.IsFlowOutput)
+	return slices.ContainsFunc(plan.Names(c.Implementation.Options["sql"]), flowtarget.IsInsert)
 }
 
 // sinkOf returns the sink of the query that has a stage, or nil. In a flow, that is the component to which a table goes.

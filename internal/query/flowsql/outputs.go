@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/query/changeform"
+	"github.com/gstorm/gstorm/internal/query/flowtarget"
 	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -18,7 +19,7 @@ import (
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
-const target = job.FlowTarget
+const target = flowtarget.Name
 
 const viewBuiltin = "materialize"
 

@@ -14,7 +14,9 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/query/captured"
 	"github.com/gstorm/gstorm/internal/query/changeform"
+	"github.com/gstorm/gstorm/internal/query/flowtarget"
 	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
@@ -123,7 +125,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		_ = readViews(own, views)
 		checkColumns(own, v.Texts(CheckedOption))
 		q := &query{plan: own, stage: own.Stages[number], form: form, numbers: numberWatch{columns: v.Texts(numbersOption)}}
-		q.isOfFlow = slices.ContainsFunc(statements, IsFlowOutput)
+		q.isOfFlow = slices.ContainsFunc(statements, flowtarget.IsInsert)
 		q.flow = operator.NewFlow(q.stage.Root, own.Store, own.Context)
 		q.flow.Observe()
 		if stage.Stateful() {
@@ -202,7 +204,7 @@ type query struct {
 	typed     []*typed.Converter // for each input, of the values of a row; nil: it has no declared types
 	places    [][]int            // for each input, where a tuple has the values of a row
 	keyPlaces []int              // for each input, see requiredKeyPlace
-	captured  []capturedFields   // for each input
+	captured  []captured.Fields  // for each input
 	replayEnd int64              // see noteOrigin
 	change    [1]operator.Change // of the current tuple
 	values    []any              // of the last result
@@ -242,7 +244,7 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 			places = append(places, q.sources[i].Fields.Index(field))
 		}
 		q.places, q.keyPlaces = append(q.places, places), append(q.keyPlaces, requiredKeyPlace(in))
-		q.captured = append(q.captured, capturedFieldsOf(q.sources[i].Fields))
+		q.captured = append(q.captured, captured.FieldsOf(q.sources[i].Fields))
 		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.sources[i].Types, nil, true))
 	}
 	return nil
@@ -269,7 +271,7 @@ func (q *query) borrow() {
 				wanted[place] = true
 			}
 		}
-		q.captured[i].want(wanted)
+		q.captured[i].Want(wanted)
 		q.viewers[i] = packed.NewViewer(wanted)
 	}
 }
@@ -337,9 +339,38 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 		if place := q.keyPlaces[input]; place >= 0 && change.Sign != 0 && change.Row[place] == nil {
 			return nil, badtuple.Mark(fmt.Errorf("its key %s is null or missing, so it would replace all other such rows", table.Key[0].Text))
 		}
-		change.Row[len(change.Row)-1] = q.unchangedColumns(input, values, isOutdated)
+		columns := func() []string { return inputFields(q.stage.Inputs[input]) }
+		change.Row[len(change.Row)-1] = q.captured[input].Unchanged(values, columns, isOutdated)
 	}
 	return q.change[:], nil
+}
+
+// noteOrigin sets fromSnapshot for the values of a tuple and its row. It removes the mark from the answer of a call.
+//
+// A rebuild or a new query reads a captured table as it is now, and then gets the backlog of the spout, which is older. The table ends right,
+// but goes back in time meanwhile. So such an outdated change counts as a part of the snapshot, and makes no event.
+func (q *query) noteOrigin(input int, values []any, row value.Row) (isOutdated bool) {
+	makesEvents, fields := q.form.IsEvents(), q.captured[input]
+	if q.stage.Inputs[input].Table == nil && makesEvents {
+		passed, _ := row[1].(string)
+		row[1], q.fromSnapshot = strings.CutPrefix(passed, callrow.SnapshotMark)
+		return false
+	}
+	if !fields.MarksSnapshots() {
+		q.fromSnapshot = false
+		return false
+	}
+	isSnapshot := fields.IsSnapshot(values)
+	at, isTimed := fields.ServerTime(values)
+	if isSnapshot && isTimed {
+		q.replayEnd = max(q.replayEnd, at)
+		if makesEvents {
+			q.flow.ReplayEnd = max(q.flow.ReplayEnd, at)
+		}
+	}
+	isOutdated = isTimed && at <= max(q.replayEnd, q.flow.ReplayEnd)
+	q.fromSnapshot = makesEvents && (isSnapshot || isOutdated)
+	return isOutdated
 }
 
 // requiredKeyPlace returns where the rows of a table have its primary key, if that is one column with NOT NULL; otherwise -1.
