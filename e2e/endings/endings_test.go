@@ -82,6 +82,11 @@ func TestWhateverHappensNothingVanishesInSilence(t *testing.T) {
 					t.Skip(err)
 				}
 			}
+			// This compiles a topology in Go, which on a busy machine can take longer than a run may.
+			validate := exec.Command(gstorm, "validate", filepath.Join("testdata", file), "--", t.TempDir(), "1", "never", "none", "0")
+			if said, err := validate.CombinedOutput(); err != nil {
+				t.Fatalf("%v: %s", err, said)
+			}
 			for seed := *first; seed < *first+cases.Of(*seeds); seed++ {
 				t.Run(strconv.Itoa(seed), func(t *testing.T) {
 					t.Parallel()
