@@ -153,7 +153,8 @@ func (b *batch) plainRow(s *scanner) bool {
 	for comma < len(buf) && isDigit(buf[comma]) {
 		comma++
 	}
-	if comma == from || comma == len(buf) || buf[from] == '0' || buf[comma] != ',' {
+	isTupleID := comma > from && buf[from] != '0'
+	if !isTupleID || comma == len(buf) || buf[comma] != ',' {
 		return false
 	}
 	to, arity := plainValues(buf, comma+1)

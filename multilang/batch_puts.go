@@ -82,8 +82,11 @@ func (b *batch) plainPut(s *scanner) bool {
 	}
 	p.value = keyEnd + 1
 	s.reset(p.value)
-	isClean := buf[p.value] > ' ' && buf[p.value] != 'n' && s.value() && !s.dirty && s.bad == nil // null deletes
-	if p.to = s.pos; !isClean || p.to == len(buf) || buf[p.to] != ']' || buf[p.to-1] <= ' ' {
+	beginsValue := buf[p.value] > ' ' && buf[p.value] != 'n' // no white space, and no null, which deletes
+	isValid := beginsValue && s.value() && !s.dirty && s.bad == nil
+	p.to = s.pos
+	endsAtBracket := p.to < len(buf) && buf[p.to] == ']' && buf[p.to-1] > ' '
+	if !isValid || !endsAtBracket {
 		s.reset(start)
 		return false
 	}

@@ -1,4 +1,4 @@
-"""Writes many values of the same kinds at once, which takes about half the time of the JSON encoder."""
+"""Writes many values of the same kinds at once, which is faster than the JSON encoder."""
 from __future__ import annotations
 
 from gostorm.protocol.batch_frame import is_plain
