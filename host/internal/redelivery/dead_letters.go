@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -197,6 +198,10 @@ func (r *DeadLetters) logStored(list []*deadletters.Letter) {
 	if n := r.Reports.Tally("letters "+first.Cause.ID(), len(list)); n > 0 {
 		r.Log.Warn("failed tuples are now dead letters", slog.Int("letters", n), slog.String("first", first.ID),
 			slog.String("message", first.Message), slog.Uint64("failures", first.Failures), slog.String("cause", first.Cause.Reason))
+	}
+	if callrow.IsChange(first.Values, first.Signature) {
+		r.WarnOnce("stale row "+r.Component.ID, 0, "a row whose call is a dead letter keeps its previous version in all results, or is missing if it is new: "+
+			"replay the letter, or change the row again")
 	}
 }
 

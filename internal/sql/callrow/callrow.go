@@ -56,6 +56,16 @@ func Version(text string, signature []string) (key string, number int64) {
 	return operator.VersionOf(row)
 }
 
+// IsChange reports whether the values of a call, a JSON list, belong to an insert or update of a table.
+func IsChange(values json.RawMessage, signature []string) bool {
+	var arguments json.RawMessage
+	var row string
+	if len(signature) == 0 || json.Unmarshal(values, &[]any{&arguments, &row}) != nil {
+		return false
+	}
+	return len(read(row)) == len(signature)-1+operator.MessageValues
+}
+
 // Columns returns the values that the query reads, by name.
 func Columns(text string, signature []string) map[string]any {
 	columns, names := map[string]any{}, signature[1:]
