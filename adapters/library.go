@@ -24,6 +24,8 @@ type Library struct {
 	Boot string
 	// Variable is the environment variable that names a directory with another copy, for developers of the library.
 	Variable string
+	// Bytecode names a directory that only the cached copy has, for the library's compiled files; "": none.
+	Bytecode string
 }
 
 // Open returns the copy that the environment variable names, or else the one in the user's cache directory, which it
@@ -74,6 +76,7 @@ func (l Library) cached() (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(cache, "gstorm", l.name()+"-"+hash)
+	_ = os.MkdirAll(filepath.Join(dir, l.Bytecode), 0o755) // a read-only cache works without it
 	return dir, place(l.Files, dir)
 }
 

@@ -90,5 +90,5 @@ func Library() adapters.Library {
 	if err != nil {
 		panic(err) // the name is wrong, which every test would show
 	}
-	return adapters.Library{Language: "Ruby", Files: files, Boot: "gstorm/boot.rb", Variable: "GSTORM_RUBY_LIB"}
+	return adapters.Library{Language: "Ruby", Files: files, Boot: "gstorm/boot.rb", Variable: "GSTORM_RUBY_LIB", Bytecode: "bytecode"}
 }

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/gstorm/gstorm/internal/sys/rawpipe"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -21,6 +22,7 @@ var ErrGone = errors.New("the process takes no more input")
 type input struct {
 	mu      sync.Mutex     // guards all below; not held while writing
 	file    io.WriteCloser // nil: not connected yet
+	raw     *rawpipe.Pipe  // writes to file; nil: that is no pipe
 	writing bool
 	ended   bool // no further write
 	whole   bool // file must not be closed during a write, which fails by itself when the child ends
@@ -57,7 +59,11 @@ func (in *input) write(frames []byte) error {
 	}
 	in.mu.Unlock()
 
-	_, err := in.file.Write(frames)
+	var to io.Writer = in.file
+	if in.raw != nil {
+		to = in.raw
+	}
+	_, err := to.Write(frames)
 
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/gstorm/gstorm/internal/sys/rawpipe"
 )
 
 // pipeEnd is the reading end of one of a child's pipes. It ends when every process that holds the other end has ended. A process
@@ -15,6 +17,7 @@ import (
 // pipe at the deadline is still read, so everything that the child wrote arrives.
 type pipeEnd struct {
 	file  *os.File
+	raw   *rawpipe.Pipe // of file
 	began time.Time
 	heard atomic.Int64 // when the last byte came, as nanoseconds after began
 
@@ -27,7 +30,9 @@ type pipeEnd struct {
 // pipeCapacity is at least the capacity of any pipe, and so limits the data that can be in it at the deadline.
 const pipeCapacity = 1 << 20
 
-func newPipeEnd(f *os.File) *pipeEnd { return &pipeEnd{file: f, began: time.Now(), rest: pipeCapacity} }
+func newPipeEnd(f *os.File) *pipeEnd {
+	return &pipeEnd{file: f, raw: rawpipe.New(f), began: time.Now(), rest: pipeCapacity}
+}
 
 // Read is for one goroutine.
 func (p *pipeEnd) Read(b []byte) (n int, err error) {
@@ -36,7 +41,7 @@ func (p *pipeEnd) Read(b []byte) (n int, err error) {
 		n = p.linger.look(p, b)
 	}
 	if n == 0 {
-		n, err = p.file.Read(b)
+		n, err = p.raw.Read(b)
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		n, err = p.readRest(b)

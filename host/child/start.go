@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sys/cgroup"
 	"github.com/gstorm/gstorm/internal/sys/procgroup"
+	"github.com/gstorm/gstorm/internal/sys/rawpipe"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -135,7 +136,7 @@ func (l *Launcher) newProcess(s Spec, path string, pipes *pipes) *Process {
 	}
 	p.out = p.stdout
 	if s.Link == nil {
-		p.in.file = pipes.in
+		p.in.file, p.in.raw = pipes.in, rawpipe.New(pipes.in)
 	} else {
 		p.lifeline, p.in.whole = pipes.in, true
 	}

@@ -15,5 +15,8 @@ abort "gstorm needs Ruby 3.1 or later, this is Ruby #{RUBY_VERSION}" if RUBY_VER
 require_relative "boot/streams"
 Gstorm::Boot::Streams.take(ARGV.first) # before other code can print
 
+require_relative "boot/bytecode"
+Gstorm::Boot::Bytecode.install
+
 require_relative "boot/main"
 exit Gstorm::Boot::Main.new(ARGV.dup).run
