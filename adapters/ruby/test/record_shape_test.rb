@@ -14,11 +14,26 @@ class RecordShapeTest < Minitest::Test
     assert_equal JSON.generate(Gstorm::Tags.write(record)), shape.text(record)
   end
 
+  def test_texts_and_constants_have_the_text_of_json
+    values = ["", "a\"b\\\n\u0000", "Zoë \u2028", "</script>", nil, true, false]
+    shape = Gstorm::RecordShape.of({ "a" => 1 })
+
+    assert_equal(values.map { |value| JSON.generate("a" => value) }, values.map { |value| shape.text({ "a" => value }) })
+  end
+
   def test_other_hashes_have_no_text
     shape = Gstorm::RecordShape.of({ "a" => 1, "b" => 2 })
-    values = [nil, "1", Float::NAN, BigDecimal("Infinity"), 1r, [1]]
-    others = [{ "b" => 2, "a" => 1 }, { "a" => 1 }, { a: 1, b: 2 }, *values.map { |value| { "a" => 1, "b" => value } }]
+    values = [:one, "\xFF", "é".encode("UTF-16LE"), "x" * 1000, Float::NAN, BigDecimal("Infinity"), 1r, [1], {}]
+    others = [{ "b" => 2, "a" => 1 }, { "a" => 1 }, { "a" => 1, "b" => 2, "c" => 3 }, { a: 1, b: 2 }, *values.map { |value| { "a" => 1, "b" => value } }]
 
     assert_empty(others.filter_map { |hash| shape.text(hash) })
+  end
+
+  def test_a_struct_has_the_text_of_its_members_and_a_subclass_has_none
+    sums = Struct.new(:n, :class)
+    shape = Gstorm::RecordShape.of_class(sums)
+
+    assert_equal '{"n":1,"class":"a"}', shape.text(sums.new(1, "a"))
+    assert_nil shape.text(Class.new(sums).new(1, "a"))
   end
 end

@@ -30,14 +30,14 @@ class StateCollectionsTest < Minitest::Test
 
     # Also what follows a failure.
     def restart
-      @states = Gstorm::KeyStates.new(@class.states, "k", "k", '["k"]', [])
+      @states = Gstorm::KeyStates.new(@class.states, "k", "k", '["k"]')
       @states.load(Gstorm::WireValues.load(JSON.generate({ "s" => @kind ? @stored&.to_a : @stored, **@more })), 1)
       @bolt = @class.allocate
       @bolt.instance_variable_set(:@gstorm_states, @states)
     end
 
     def ack
-      @states.add_changes(change = [])
+      change = @states.changes
       return unless change[0]
 
       @sent << JSON.parse(change[1].to_s)

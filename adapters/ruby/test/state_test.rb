@@ -95,7 +95,7 @@ class StateTest < Minitest::Test
   def test_a_message_has_the_last_change_of_each_value
     bolt("state(:items) { [] }\nstate(:n) { 0 }\non_receive { |t| self.n += 1; items << t.item unless t.item == 'no'; nil }") do |states|
       states.handle(%w[a x], %w[b no], %w[a y], %w[a no])
-      assert_equal [[["n", ["a"], 3], ["items", ["a"], %w[x y]], ["n", ["b"], 1]]], (states.batches.map { |batch| batch["puts"] })
+      assert_equal [[["items", ["a"], %w[x y]], ["n", ["a"], 3], ["n", ["b"], 1]]], (states.batches.map { |batch| batch["puts"] })
     end
   end
 

@@ -33,6 +33,8 @@ module Gstorm
       def of(fields)
         (@classes ||= {})[fields] ||= Class.new(self) do
           define_singleton_method(:fields) { fields }
+          const_set(:PLACES, fields.each_with_index.flat_map { |field, index| [[field, index], [field.to_sym, index]] }.reverse.to_h)
+          class_eval("def gstorm_places = PLACES", __FILE__, __LINE__)
           fields.each_with_index { |field, index| define_field(field, index) }
         end
       end
@@ -116,11 +118,14 @@ module Gstorm
 
     def fields = gstorm_class.fields
 
+    # The positions of the fields, by String and by Symbol.
+    def gstorm_places = {}
+
     # Returns a value by its field or position: t[0], t[:word], t["word"]. Raises an exception if there is none.
     def [](key)
       case key
       when Integer then @values.fetch(key)
-      when String, Symbol then @values[gstorm_index(key)]
+      when String, Symbol then @values[gstorm_places[key] || gstorm_index(key)]
       else Kernel.raise TypeError, "the key of a value is its name or position, not #{key.inspect}"
       end
     end

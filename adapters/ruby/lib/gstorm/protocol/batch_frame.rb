@@ -50,7 +50,7 @@ module Gstorm
       @last = last
     end
 
-    # Adds changes of states: see KeyStates#add_changes.
+    # Adds changes of states: see Effects#put.
     def put(changes)
       @puts << changes
     end

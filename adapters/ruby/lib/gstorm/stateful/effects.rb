@@ -14,12 +14,11 @@ module Gstorm
     # The tuple that is being handled, or nil.
     attr_accessor :tuple
 
-    # The KeyStates of that tuple.
+    # The KeyStates for which answer is called, unless it gets them.
     attr_writer :states
 
-    # typed: the places of the default stream's fields that have a type. state: the first State of the bolt.
-    def initialize(outbox, typed, state)
-      @state = state
+    # typed: the places of the default stream's fields that have a type.
+    def initialize(outbox, typed)
       @outbox = outbox
       @typed = typed
       @outbox.effects = self
@@ -27,7 +26,7 @@ module Gstorm
       @rows = nil # what the running handler has emitted on the default stream, anchored to its tuple
       @emits = [] # its other emits, and all that followed them
       @changes = [] # see put
-      @timers = nil # the timers that the handler has set, as in @changes
+      @timers = nil # the timers that the handler has set, as in an element of @changes
       @sets_timers = false # whether any handler has done so
       @texts = []
       @last = @taken = 0 # the last tuple that was answered, and the last one that add_to has taken
@@ -81,43 +80,27 @@ module Gstorm
       nil
     end
 
-    # Acks a tuple after its handler: see Outbox#answer. There is no lock, because this is called for each tuple. Instead each tuple has an
-    # element in @texts, which comes last and says that it is complete, and two in @changes.
-    def answer(id, text)
-      @states.add_changes(@changes)
-      add_timers if @timers
-      is_next = id == @last + 1
-      encode_plain if @plain && (text || @rows || !is_next || !@emits.empty?)
-      text = take_rows(text) if @rows
-      return answer_all(id, text) unless is_next && @emits.empty?
-
+    # Acks a tuple after its handler: see Outbox#answer. states: its KeyStates. Raises a StateError, and has added nothing then.
+    # There is no lock, because this is called for each tuple. Instead each tuple has an element in @changes, and then one in @texts, which says
+    # that it is complete.
+    def answer(id, text, states = @states)
+      @changes << (@timers ? with_timers(states.changes) : states.changes)
+      if @rows || id != @last + 1 || !@emits.empty? || text && @plain
+        encode_plain
+        text = take_rows(text) if @rows
+        return answer_all(id, text) unless id == @last + 1 && @emits.empty?
+      end
       @texts << (@plain || text)
       @last = id
       @tuple = @plain = nil
     end
 
-    # Like answer, for a key with a KeyStates#record. before: its values before the handler. Returns false, and has done nothing, unless the record
-    # has kept its shape, and the handler has no other effects than plain emits.
-    def answer_record(id, states, before)
-      return false if @rows || @timers || id != @last + 1 || !@emits.empty?
-
-      numbers = @state.shape.changed(states.record, before)
-      return false if numbers.nil?
-
-      head = (states.record_head if numbers)
-      @changes << head << (numbers.unshift(head) if head)
-      @texts << @plain
-      @last = id
-      @tuple = @plain = nil
-      true
-    end
-
     # Acks the tuples of a Lanes::Call, with its emits, changes and timers. Raises a StateError, and has added nothing then.
     def answer_call(call)
-      call.lane.states.add_changes(@changes)
+      changes = call.lane.states.changes
       @tuple = call.tuples.last
       call.timers.each { |arguments| timer(*arguments) }
-      add_timers if @timers
+      @changes << (@timers ? with_timers(changes) : changes)
       @emits.concat(call.emits)
       answer_all(@tuple.gstorm_wire_id, nil, call.tuples[0...-1])
     end
@@ -130,7 +113,7 @@ module Gstorm
     # Moves what has come of complete tuples to a BatchFrame. Only with the lock of Outbox.
     def add_to(batch)
       count = @texts.size
-      put(batch, @changes.shift(2 * count))
+      put(batch, @changes.shift(count))
       batch.answer(@taken + 1, @taken + count, encoded(@texts.shift(count).compact))
       @taken += count
     end
@@ -153,22 +136,15 @@ module Gstorm
     end
 
     # Adds the last change of each value to a message, as JSON texts with a comma before each. The host applies a message as a whole, so it
-    # needs no others. changes: two elements for each tuple, the beginning of the change, "[state,key", and the value. That is an Integer,
-    # JSON text, nil to delete, or for a record an Array of that beginning and its numbers. If nothing has changed, both are nil; if there
-    # are several changes, they are false and an Array of all elements.
+    # needs no others. changes: an Array for each tuple, with two elements for each change: its beginning, "[state,key", and the value. That is
+    # an Integer, JSON text, or nil to delete.
     def put(batch, changes)
-      last = Hash[*changes]
-      last = Hash[*changes.each_slice(2).flat_map { |head, value| head == false ? value : [head, value] }] if last.key?(false)
-      last.delete(nil)
+      last = Hash[*[].concat(*changes)]
       if @sets_timers
         timers, last = last.partition { |head, _| head.start_with?(TIMER) }.map(&:to_h)
         batch.set_timers(changes_text(timers.transform_keys { |head| head.delete_prefix(TIMER) }))
       end
-      records = last.values.grep(Array)
-      batch.put(format(",%s,#{@state.shape.template}]" * records.size, *[].concat(*records))) unless records.empty?
-      return if records.size == last.size
-
-      batch.put(changes_text(records.empty? ? last : last.reject { |_, value| value.is_a?(Array) }))
+      batch.put(changes_text(last))
     end
 
     def changes_text(changes)
@@ -177,11 +153,11 @@ module Gstorm
 
     def change(head, value) = value.nil? ? ",#{head}]" : ",#{head},#{value}]"
 
-    # Adds @timers to the changes of the tuple.
-    def add_timers
-      head, value = @changes.pop(2)
-      @changes.push(false, [*(head ? [head, value] : value), *@timers])
+    # Moves @timers to the changes of the tuple.
+    def with_timers(changes)
+      changes.concat(@timers)
       @timers = nil
+      changes
     end
 
     # Adds @rows to the other emits.
@@ -205,7 +181,7 @@ module Gstorm
     def answer_all(id, text, earlier = nil)
       @outbox.together do |batch|
         @emits.each { |stream, task, anchors, rows| batch.emit(stream, task, anchors, rows) }
-        put(batch, @changes.shift(2))
+        put(batch, @changes.shift(1))
         earlier&.each { |tuple| batch.ack(tuple.gstorm_wire_id) }
         batch.answer(id, id, [text].compact)
         @last = @taken = id

@@ -17,13 +17,13 @@ module Gstorm
     # ttl: after how many seconds without a write a value ends; nil: never.
     attr_reader :name, :ttl
 
-    # conversion: a Conversion, or nil. bare: whether it has neither that nor a ttl.
-    attr_reader :conversion, :bare
+    # A Conversion, or nil.
+    attr_reader :conversion
 
     # collection: the subclass of Stored, or nil. default: a Proc that returns the value of a map's missing key, or nil.
     attr_reader :collection, :default
 
-    # The RecordShape of its first Hash; false: that has none; nil: there was no Hash yet.
+    # The RecordShape of its class, or of its first Hash; nil: there is none so far.
     attr_reader :shape
 
     # version: nil for 1. migrations: what converts a value to the next version, by the version that it reads.
@@ -43,14 +43,14 @@ module Gstorm
       @name = name
       @ttl = Duration.in_seconds(ttl, "ttl")
       @conversion = of && Conversion.new(of, name)
-      @bare = !ttl && !of
       @kind = kind
       require "gstorm/stateful/stored_#{kind}" if kind
       @collection = kind && Gstorm.const_get("Stored#{kind.capitalize}")
       @default = default
       @has_defaults = true # until an initial value has shown otherwise
       @has_tags = false # until a value has one, so that other states are not searched for them
-      @shape = nil
+      @shape = (RecordShape.of_class(of) if of && !kind && !@conversion.declared?)
+      @awaits_shape = !of
       versioned
       @json = JSON::State.new(max_nesting: MAX_DEPTH)
     end
@@ -72,18 +72,20 @@ module Gstorm
       @json.generate(@has_tags ? Tags.write(data) : data)
     end
 
-    # Returns the JSON text of a Hash that has the state's shape, and that restorable would return as it is; otherwise nil.
+    # Returns the JSON text of a value that has the state's shape, and that restorable would return as it is; otherwise nil.
     def record_text(value, defaults)
-      return unless @bare && !@kind && flat_hash?(value, defaults)
+      return @shape&.text(value) if @conversion
+      return unless flat_hash?(value, defaults)
 
-      @shape = RecordShape.of(value) || false if @shape.nil?
-      @shape.text(value) if @shape
+      @shape = RecordShape.of(value) if @awaits_shape
+      @awaits_shape = false
+      @shape&.text(value)
     end
 
-    # Returns the JSON text of a decimal, or of a flat Hash or Array, that restorable would return as it is. Otherwise it returns nil, and the
+    # Returns the JSON text of a scalar, or of a flat Hash or Array, that restorable would return as it is. Otherwise it returns nil, and the
     # caller has to use that and checked_text.
     def flat_text(value, defaults)
-      return unless @bare && !@kind
+      return if @conversion
 
       if value.instance_of?(IndifferentHash)
         return unless flat_hash?(value, defaults) && value.keys.all?(String)
@@ -91,7 +93,7 @@ module Gstorm
         items = value.values
         value = Hash[value] # JSON is faster for a Hash of no subclass
       else
-        return Tags.decimal_text(value) unless value.instance_of?(Array)
+        return RecordShape.scalar_text(value) unless value.instance_of?(Array)
 
         items = value
       end

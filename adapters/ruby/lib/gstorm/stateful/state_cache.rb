@@ -92,13 +92,13 @@ module Gstorm
     end
 
     def find(ids)
-      drop_ended(ids) if @some_end
-      @keys.values_at(*ids)
-    end
+      found = @keys.values_at(*ids)
+      return found unless @some_end
 
-    def drop_ended(ids)
       now = @session.clock
-      ids.each { |id| @keys.delete(id) if @keys[id]&.ends&.<(now) }
+      ended = found.select { |states| (ends = states&.ends) && ends < now }
+      ended.each { |states| @keys.delete(states.id) }
+      ended.empty? ? found : @keys.values_at(*ids)
     end
 
     # Removes the least recently used keys if there are too many. ids: the latest ones. While there are few keys, their order doesn't matter.
@@ -112,7 +112,7 @@ module Gstorm
       keys = ids.map { |id| key_text(id) }
       ids.zip(keys, @session.states(keys) { @states.each(&:expect_tags) }).map do |id, key, values|
         id = id.dup.freeze if id.is_a?(String) # the tuple has the same object
-        states = KeyStates.new(@states, id, id.is_a?(Several) ? id.key : id, key, [])
+        states = KeyStates.new(@states, id, id.is_a?(Several) ? id.key : id, key)
         states.load(values, FRESH) unless values.empty?
         @keys[id] = states
       end

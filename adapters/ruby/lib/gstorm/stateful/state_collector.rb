@@ -14,8 +14,9 @@ module Gstorm
       raise Error, "#{context.component_id} has state, which this host can't keep: run it with gstorm" unless session.feature?("state")
 
       super(session, context)
+      @names = (@default.fields.map(&:to_sym) if @default.fields.size > 1)
       @cache = StateCache.new(session, context, states)
-      @emitter = @outbox = @effects = Effects.new(@outbox, @default.types.typed_places, states.first)
+      @emitter = @outbox = @effects = Effects.new(@outbox, @default.types.typed_places)
     end
 
     # Whether the host wants the tuples back that follow a failed one of their key.
@@ -26,11 +27,16 @@ module Gstorm
 
     # Emits what a handler has returned if that is one tuple of several plain values, and returns whether it has. See BoltCollector#answer.
     def emit_plain_output(id, output, each)
-      return false if each || !output.is_a?(Array)
+      return false if each || !@result_arity || @result_arity == 1
+      return emit_plain_names(id, output) if Hash === output
+      return false unless Array === output
 
       row = output.size == 1 ? output[0] : output
-      row.is_a?(Array) && row.size == @result_arity && row.size > 1 && @effects.emit_plain(id, row.dup)
+      Array === row && row.size == @result_arity && @effects.emit_plain(id, [*row])
     end
+
+    # Emits a Hash with plain values whose keys are the several fields in their order, and returns whether it has.
+    def emit_plain_names(id, hash) = @names == hash.keys && @effects.emit_plain(id, hash.values)
 
     # A tuple is acked when its handler returns.
     def ack(tuple)

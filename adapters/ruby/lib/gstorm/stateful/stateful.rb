@@ -59,15 +59,12 @@ module Gstorm
         # A source with the name in it, because closures are slower.
         class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
           def #{name}
-            return @gstorm_record if @gstorm_record && Thread.current == @gstorm_thread
-
-            states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
-            states.read(#{number}) { gstorm_first_#{name} }
+            (@gstorm_slots[#{(KeyStates::WIDTH * number) + KeyStates::READY}] if @gstorm_slots && Thread.current == @gstorm_thread) ||
+              gstorm_states.read(#{number}) { gstorm_first_#{name} }
           end
 
           def #{name}=(value)
             states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
-            @gstorm_record = nil
             states.defaults(#{number}) { gstorm_first_#{name} } if #{state.conversion ? "value" : "value.is_a?(Enumerable)"}
             states.write(#{number}, value)
           end
@@ -89,8 +86,13 @@ module Gstorm
 
     # See Bolt#emit. Most emits have plain values and no options.
     ruby2_keywords def emit(*values)
-      return super unless @gstorm_plain_id && values.size == @gstorm_arity && Thread.current == @gstorm_thread
-      return super unless @gstorm_effects.emit_plain(@gstorm_plain_id, values)
+      return super unless (id = @gstorm_plain_id) && @gstorm_arity && Thread.current == @gstorm_thread
+
+      if values.size == @gstorm_arity
+        return super unless @gstorm_effects.emit_plain(id, values)
+      else
+        return super unless values.size == 1 && Hash === values[0] && @gstorm_collector.emit_plain_names(id, values[0])
+      end
 
       @gstorm_emitted = true
       nil
@@ -136,20 +138,15 @@ module Gstorm
           states = @gstorm_cache.current(states) if states.forgotten
           @gstorm_states = states
           @gstorm_emitted = false
+          @gstorm_slots = states.slots
           effects.tuple = tuple
-          before = (@gstorm_record = states.record)&.values
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
-          is_plain = !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
-          next tuple.gstorm_settled = true if is_plain && @gstorm_record && effects.answer_record(id, states, before)
-
-          states.check_record(before) if @gstorm_record
-          @gstorm_record = nil
-          effects.states = states
-          if is_plain
-            effects.answer(id, nil)
+          if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
+            effects.answer(id, nil, states)
             tuple.gstorm_settled = true
           else
+            effects.states = states
             gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
           end
         end
@@ -159,7 +156,7 @@ module Gstorm
         yield e, tuple
         retry
       ensure
-        @gstorm_tuple = @gstorm_states = @gstorm_record = @gstorm_plain_id = nil
+        @gstorm_tuple = @gstorm_states = @gstorm_slots = @gstorm_plain_id = nil
       end
     end
 
@@ -201,7 +198,7 @@ module Gstorm
       return states if states && Thread.current == @gstorm_thread
       raise StateError, "state can only be used in on_receive and on_timer, and in the thread that calls them: only there it has a key" if @gstorm_thread
 
-      @gstorm_states ||= KeyStates.new(self.class.states, nil, nil, "", [])
+      @gstorm_states ||= KeyStates.new(self.class.states, nil, nil, "")
     end
   end
 end

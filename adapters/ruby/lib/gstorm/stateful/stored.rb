@@ -80,7 +80,7 @@ module Gstorm
       self
     end
 
-    # Called after a handler that has succeeded. Returns its change as KeyStates#change does. Raises a StateError.
+    # Called after a handler that has succeeded. Returns its change as in KeyStates#changes, or nil. Raises a StateError.
     def gstorm_change(head)
       @boxes.each { |box| close(box) }.clear
       edits = @log.filter_map(&:call)
