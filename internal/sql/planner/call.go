@@ -23,9 +23,6 @@ const (
 	CallArguments        // the first of them. In a stage with state, the event time follows the last
 )
 
-// rowsAtOnce is the size of the memory blocks for the rows of calls.
-const rowsAtOnce = 4 << 10
-
 // call ends a stage with the arguments of a user's function, and begins one with its result as the last column.
 func (p *planner) call(r *relation, t *term) *relation {
 	name := t.function.Name.Text
@@ -155,19 +152,18 @@ type passedRows struct {
 	context     *operator.Context
 	width, more int // the number of values before and after the result
 	stored      []byte
-	memory      box.Slab[byte]
 }
 
 func (p *passedRows) encode(row value.Row) any {
 	p.stored = value.AppendRow(p.stored[:0], row)
-	quoted := base64text.Append(p.memory.Take(base64text.Len(len(p.stored)), rowsAtOnce)[:0], p.stored)
+	quoted := base64text.Append(p.context.Values.Bytes(base64text.Len(len(p.stored)))[:0], p.stored)
 	return p.context.Values.Text(box.View(quoted[1 : len(quoted)-1]))
 }
 
 // decode fills a row from the result and the string of a call.
 func (p *passedRows) decode(row, answer value.Row) {
 	text, _ := answer[1].(string)
-	stored := p.memory.Take(base64.StdEncoding.DecodedLen(len(text)), rowsAtOnce)
+	stored := p.context.Values.Bytes(base64.StdEncoding.DecodedLen(len(text)))
 	size, err := base64.StdEncoding.Decode(stored, box.Bytes(text))
 	stored = stored[:size]
 	if p.context.KeepsValues {

@@ -5,6 +5,9 @@ import "unsafe"
 // mostScratch is how many places of each kind a Scratch keeps.
 const mostScratch = 1024
 
+// scratchBytes is the size of a block of Scratch.Bytes.
+const scratchBytes = 4 << 10
+
 // Scratch boxes values that live for a short time. The zero value is ready. One goroutine at a time uses it.
 type Scratch struct {
 	// Reuse has Reset end the life of the values so far. Without it they stay valid, and a few share an allocation.
@@ -12,12 +15,14 @@ type Scratch struct {
 
 	ints  []int64
 	texts []string
+	bytes []byte
 }
 
 // Reset lets later values overwrite those so far, if Reuse is set.
 func (s *Scratch) Reset() {
 	if s.Reuse {
 		s.ints, s.texts = Recycled(s.ints, PoisonInt), Recycled(s.texts, PoisonText)
+		s.bytes = Recycled(s.bytes, PoisonByte)
 	}
 }
 
@@ -37,6 +42,16 @@ func (s *Scratch) Text(text string) any {
 	}
 	s.texts = append(s.texts, text)
 	return Text(&s.texts[len(s.texts)-1])
+}
+
+// Bytes returns n bytes with any content, which live as long as a value.
+func (s *Scratch) Bytes(n int) []byte {
+	if n > cap(s.bytes)-len(s.bytes) {
+		s.bytes = make([]byte, 0, max(n, scratchBytes))
+	}
+	from := len(s.bytes)
+	s.bytes = s.bytes[:from+n]
+	return s.bytes[from : from+n : from+n]
 }
 
 // next returns the size of the block after one that is full.
