@@ -80,6 +80,16 @@ function isPlain(value) {
 }
 
 /**
+ * Reports whether a value is a plain object of plain values, which JSON.stringify writes as dumpOne does, and which load restores.
+ * @param {any} value
+ */
+function isRecord(value) {
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype || 'toJSON' in value) return false;
+  for (const key in value) if (!isPlain(value[key]) || key.startsWith('__')) return false; // the keys of bytes and tags begin so
+  return true;
+}
+
+/**
  * Reports whether load restores a value that dumpOne has accepted. Properties that are undefined may be lost, because reading them gives
  * the same. It does not read the value back, which would take much longer.
  * @param {any} value
@@ -103,6 +113,7 @@ function isRestorable(value) {
  * @param {string | boolean | number | null} value
  */
 function plain(value) {
+  if (typeof value === 'number') return `${value}`;
   return typeof value === 'string' && CLEAN.test(value) ? `"${value}"` : JSON.stringify(value);
 }
 
@@ -192,4 +203,4 @@ function restore(value) {
   return value;
 }
 
-module.exports = { CLEAN, dump, dumpOne, isPlain, isRestorable, load };
+module.exports = { CLEAN, dump, dumpOne, isPlain, isRecord, isRestorable, load };

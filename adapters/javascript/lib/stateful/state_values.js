@@ -32,6 +32,7 @@ class StateValues {
       if (!(value instanceof this.#of)) throw this.error(key, `${inspect(value)} is no ${this.#of.name}`);
       value = value.toState();
     }
+    if (wire.isRecord(value)) return JSON.stringify(value);
     let text;
     try {
       text = wire.dumpOne(value, this.#name);
