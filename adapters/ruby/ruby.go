@@ -23,8 +23,9 @@ type Adapter struct {
 	Limit time.Duration
 }
 
-// A small heap is collected every few hundred rows, which takes a fifth of a task's time. So many free slots take about 2 MB.
-const freeSlotsVariable, freeSlots = "RUBY_GC_HEAP_FREE_SLOTS", "50000"
+// heapSettings are defaults for the environment. A small heap is collected every few hundred rows, which takes a fifth of a task's time.
+// Without the initial size, the demand for free slots makes every fourth collection a full one. Together they take about 7 MB.
+var heapSettings = map[string]string{"RUBY_GC_HEAP_FREE_SLOTS": "50000", "RUBY_GC_HEAP_INIT_SLOTS": "100000"}
 
 // Extensions returns the ending of Ruby files.
 func (Adapter) Extensions() []string { return []string{".rb"} }
@@ -37,8 +38,10 @@ func (a Adapter) Open(ctx context.Context, r adapters.Request) (adapters.Session
 		return nil, err
 	}
 	env := map[string]string{}
-	if os.Getenv(freeSlotsVariable) == "" && os.Getenv("RUBYOPT") == "" { // with -w, Ruby would print the setting
-		env[freeSlotsVariable] = freeSlots
+	for variable, setting := range heapSettings {
+		if os.Getenv(variable) == "" && os.Getenv("RUBYOPT") == "" { // with -w, Ruby would print the setting
+			env[variable] = setting
+		}
 	}
 	root := railsRoot(r.File)
 	if root != "" {

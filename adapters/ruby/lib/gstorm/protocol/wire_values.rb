@@ -25,7 +25,6 @@ module Gstorm
 
     # Characters that JSON must escape.
     ESCAPED = /["\\\x00-\x1f]/
-    ESCAPED_CHARACTERS = "\"\x00-\x1f\\\\" # for String#count
     ESCAPED_EXCEPT_QUOTES = /[\\\x00-\x1f]/
 
     # A field or a Struct's member can replace these methods.
@@ -100,12 +99,8 @@ module Gstorm
     def inner_text(values)
       return if values.empty? || !values.all?(String)
 
-      text = values.join('","')
-      return unless plain_text?(text)
-      return text if text.count(ESCAPED_CHARACTERS) == 2 * values.size - 2
-
       text = PLAIN.generate(values)
-      text.byteslice(2, text.bytesize - 4)
+      text.byteslice(2, text.bytesize - 4) if text.ascii_only? || values.all? { |value| plain_text?(value) }
     rescue JSON::JSONError, EncodingError
       PLAIN.depth = 0 # it counts the levels of the value that has failed
       nil
