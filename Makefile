@@ -230,6 +230,10 @@ profile: bench-setup ## record what the compiler optimises releases by: cmd/gsto
 	cd /tmp/gstorm-profile && for job in py.sql flow.py csv.sql q4.sql q5.sql q17.sql; do \
 		GOMAXPROCS=8 ./gstorm run $$job --state $$job.state --cpuprofile $(CURDIR)/bin/profile/$$job.pprof || exit 1; \
 	done
+	$(GO) run ./bench/guard -write /tmp/gstorm-profile/guard
+	cd /tmp/gstorm-profile/guard && for job in wc.rb state.rb state.py; do \
+		../gstorm run $$job --state $$job.state --cpuprofile $(CURDIR)/bin/profile/$$job.pprof && rm out.txt || exit 1; \
+	done
 	$(GO) tool pprof -proto bin/profile/*.pprof > bin/profile/merged && mv bin/profile/merged $(PROFILE)
 	rm -r /tmp/gstorm-profile
 

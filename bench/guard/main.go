@@ -18,6 +18,7 @@ var (
 	update  = flag.Bool("update", false, "record the measured costs in "+costsFile)
 	against = flag.String("against", "", "compare CPU times with this other `PROGRAM`")
 	rounds  = flag.Int("rounds", 3, "with -against, how often each program runs each job")
+	write   = flag.String("write", "", "only write the jobs and a large input into a `DIRECTORY`, for profiling")
 )
 
 func main() {
@@ -28,7 +29,13 @@ func main() {
 	}
 }
 
+// profiledRows keeps the worker of each job busy for seconds.
+const profiledRows = 2_000_000
+
 func run() error {
+	if *write != "" {
+		return newInput(profiledRows).write(*write)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	own, err := filepath.Abs(*program)

@@ -228,6 +228,24 @@ class StateTest < Minitest::Test
     end
   end
 
+  # A write would restart the ttl.
+  def test_a_record_that_is_only_read_is_not_written
+    body = <<~RUBY
+      Visit = Struct.new(:page)
+      state(:sums, ttl: 3600) { { n: 0, last: nil } }
+      state(:visit, of: Visit, ttl: 3600) { Visit.new }
+      on_receive { |t| sums[:last] = t.item unless t.item == "read"; "\#{sums[:last]} \#{visit.page}" }
+    RUBY
+    states = States.new
+    states.values[["b"]] = { "sums" => { "n" => 1, "last" => "é" }, "visit" => { "page" => "/" } }
+    bolt(body, states: states) do
+      states.handle(%w[a x]).batches.clear
+      states.handle(%w[a read], %w[b read], %w[b read], %w[a y], %w[a y])
+      assert_equal [["sums", ["a"], { "n" => 0, "last" => "y" }]], (states.batches.flat_map { |batch| batch["puts"].to_a })
+      assert_equal ["x ", "x ", "é /", "é /", "y ", "y "], states.emitted.flatten
+    end
+  end
+
   # Processes are killed at any moment, handlers fail, and few keys are kept.
   def test_counts_are_exact_when_processes_die
     body = "state(:n) { 0 }\non_receive { |t| self.n += 1; emit t.item; raise 'now and then' if rand < 0.01 }"
