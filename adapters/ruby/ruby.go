@@ -25,7 +25,11 @@ type Adapter struct {
 
 // heapSettings are defaults for the environment. A small heap is collected every few hundred rows, which takes a fifth of a task's time.
 // Without the initial size, the demand for free slots makes every fourth collection a full one. Together they take about 7 MB.
-var heapSettings = map[string]string{"RUBY_GC_HEAP_FREE_SLOTS": "50000", "RUBY_GC_HEAP_INIT_SLOTS": "100000"}
+var heapSettings = map[string]string{
+	"RUBY_GC_HEAP_FREE_SLOTS":   "50000",
+	"RUBY_GC_HEAP_INIT_SLOTS":   "100000", // up to Ruby 3.2
+	"RUBY_GC_HEAP_0_INIT_SLOTS": "100000", // from Ruby 3.3 on
+}
 
 // Extensions returns the ending of Ruby files.
 func (Adapter) Extensions() []string { return []string{".rb"} }
