@@ -29,12 +29,13 @@ const unwrittenMetric = "unwritten_tuples"
 // the groups written. What the sink emits for a group begins trees: the group counts as written when they are handled.
 type writerBolt struct {
 	*nativeBolt
-	writer  gstorm.Writer
-	reader  gstorm.RecordReader // the writer, if it is one
-	relay   relay               // the writer, if it is one
-	outbox  *sink.Outbox
-	tracker *tree.Tracker // of the trees that the sink begins
-	warned  string        // the warning of the last comparison; only the goroutine that writes uses it after the start
+	writer    gstorm.Writer
+	reader    gstorm.RecordReader // the writer, if it is one
+	relay     relay               // the writer, if it is one
+	outbox    *sink.Outbox
+	tracker   *tree.Tracker // of the trees that the sink begins
+	warned    string        // the warning of the last comparison; only the goroutine that writes uses it after the start
+	converted gstorm.Tuple  // scratch memory of keepPart
 	// replayed has recent dead letters by their values, so that one keeps its ID if it is refused again. The same goroutine uses it.
 	replayed     map[string]*tree.Kept
 	keyedLetters map[string]keyedLetter
@@ -51,6 +52,7 @@ func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writer
 	w.relay, _ = writer.(relay)
 	w.outbox = b.Env.Sinks.Add(b.Reporter, w, writer, w.reader != nil || w.relay != nil)
 	b.opened = w.compareAtStart
+	b.ConvertRuns()
 	b.Memory.Outbox, b.interruptible, b.AnswersAtOnce = w.outbox, false, true
 	if !b.Env.OnlyWritesGroups(b.Component) {
 		b.Settle = func() string {
@@ -152,12 +154,7 @@ func (b *writerBolt) keepBatch() bool {
 	start, c := b.Env.Clock(), &b.cursor
 	c.Begin(batch)
 	for c.NextPart(0) {
-		for c.Next(&b.tuple) {
-			if err := b.outbox.Keep(&b.tuple, 0, ""); err != nil { // it would fail for ever
-				b.FailedWith(fmt.Errorf("the tuple can't be kept until it is written: %w", err), "", 1)
-			}
-		}
-		b.Answers.Ack(c.Input, c.Tuples, c.Lineage, 0)
+		b.keepPart(len(batch.Runs) > 0)
 	}
 	b.Inputs.PublishExecuted()
 	b.Count.Handled(b.Env.Clock()-start, batch.Len(), report.QueuedFor(batch, start), batch.Len())
@@ -165,6 +162,22 @@ func (b *writerBolt) keepBatch() bool {
 	c.Release()
 	b.Answers.Flush()
 	return true
+}
+
+// keepPart puts the tuples of the cursor's part into the outbox, and acks them. The queue has not converted those of a run.
+func (b *writerBolt) keepPart(isRun bool) {
+	c := &b.cursor
+	kept, edges := c.Tuples, uint64(0)
+	for c.Next(&b.tuple) {
+		b.converted = b.tuple // the cursor relies on its own
+		if isRun && !b.ConvertOfRun(&b.converted, acker.Anchor{Lineage: c.Lineage, Acc: &edges}) {
+			c.Uncount()
+			kept--
+		} else if err := b.outbox.Keep(&b.converted, 0, ""); err != nil { // it would fail for ever
+			b.FailedWith(fmt.Errorf("the tuple can't be kept until it is written: %w", err), "", 1)
+		}
+	}
+	b.Answers.Ack(c.Input, kept, c.Lineage, edges)
 }
 
 // write has the groups written until ctx ends.

@@ -199,12 +199,17 @@ func (w *Env) OnlyWritesGroups(c *plan.Component) bool {
 	return !w.Plan.LeadsTo(c.ID, func(to *plan.Component) bool { return !w.writesGroups(to) || to.Inputs[0].From != c.ID })
 }
 
+// handlesRuns reports whether the task is a bolt in this process that needs no single tuples, as timers, concurrent calls and FailNext do.
+func (t *Task) handlesRuns() bool {
+	isGoBolt := t.Queue != nil && InProcess(t.Component)
+	return isGoBolt && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && t.Env.Manual == nil
+}
+
 // Connect gives each task its emitter and its timers, after all tasks were added. observe is as emit.Options.Observe.
 func (w *Env) Connect(observe func(*gstorm.Tuple)) {
 	queues, goCode := make([]*transfer.Queue, len(w.Tasks)), make([]bool, len(w.Tasks))
 	for _, t := range w.Own {
-		queues[t.ID], goCode[t.ID] = t.Queue, t.Queue != nil && InProcess(t.Component) && !t.Component.HasTimers() && Concurrency(t.Component) == 1 && w.Manual == nil && t.typed == nil // timers, concurrent calls, FailNext and conversions take single tuples
-		goCode[t.ID] = goCode[t.ID] || w.TakesBlocks(t.Component)
+		queues[t.ID], goCode[t.ID] = t.Queue, t.handlesRuns() && t.typed == nil || w.TakesBlocks(t.Component) // see Task.ConvertRuns
 	}
 	w.TakesRuns, w.queues, w.observe = goCode, queues, observe
 	w.isCarried, w.limitedFor = func() bool { return w.Drain.State().Carried() }, 1

@@ -1,6 +1,7 @@
 package task
 
 import (
+	"math/rand/v2"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -11,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // A bolt gets typed fields in their canonical form (package typed). They are converted when a batch leaves the queue, so keys, timers,
@@ -27,6 +29,7 @@ func convertsInputs(c *plan.Component) bool {
 type typedSource struct {
 	source    *gstorm.Source // with its types
 	converter *typed.Converter
+	viewer    *packed.Viewer // of all fields; see ConvertOfRun
 }
 
 type sender struct {
@@ -52,6 +55,7 @@ func (s *typedSources) of(c *plan.Component, source *gstorm.Source) *typedSource
 		found = &typedSource{source: new(*source), converter: c.Converter(source)}
 		if found.converter != nil {
 			found.source.Types = c.TypedInput(source.Component, source.Stream).Types
+			found.viewer = packed.NewViewer(slices.Repeat([]bool{true}, len(source.Fields)))
 		}
 		s.all[key] = found
 	}
@@ -67,7 +71,7 @@ func (t *Task) ConverterOf(source *gstorm.Source) *typed.Converter {
 	return t.typed.of(t.Component, source).converter
 }
 
-// TakeQueued returns the next batch of the queue with its typed fields converted, or nil if there is none.
+// TakeQueued returns the next batch of the queue with the typed fields of its single tuples converted, or nil if there is none.
 func (t *Task) TakeQueued() *transfer.Batch {
 	for {
 		batch := t.Queue.Take()
@@ -106,6 +110,40 @@ func (t *Task) Convert(batch *transfer.Batch) *transfer.Batch {
 		return nil
 	}
 	return batch
+}
+
+// ConvertRuns lets a task in this process get runs although it has typed inputs. It then has to call ConvertOfRun. It is called before any task runs.
+func (t *Task) ConvertRuns() { t.Env.TakesRuns[t.ID] = t.handlesRuns() }
+
+// ConvertOfRun is Convert for one tuple of a run, in place. Its values are only valid until the next call. It returns false if it has
+// refused the tuple, in a new edge from the anchor of the run.
+func (t *Task) ConvertOfRun(tuple *gstorm.Tuple, run acker.Anchor) bool {
+	if t.typed == nil {
+		return true
+	}
+	from := t.typed.of(t.Component, tuple.Source)
+	if from.converter == nil {
+		return true
+	}
+	tuple.Source = from.source
+	given := *tuple
+	if tuple.Values == nil && tuple.Packed != nil {
+		values, isValid := from.viewer.Values(tuple.Packed)
+		if isValid && from.converter.IsCanonical(values) {
+			return true
+		}
+		if isValid {
+			tuple.Values, tuple.Packed = values, nil
+		}
+	}
+	err := from.converter.Tuple(tuple)
+	if err != nil {
+		given.JSON, given.Packed = slices.Clone(given.JSON), slices.Clone(given.Packed) // the memory of the run is reused
+		random := rand.NewPCG(rand.Uint64(), rand.Uint64())                             // that of the emitter belongs to another goroutine
+		t.refuse(&transfer.Delivery{Tuple: given, Lineage: acker.Extend([]acker.Anchor{run}, random)}, err)
+		t.typed.answers.Flush()
+	}
+	return err == nil
 }
 
 // refuse ends a tuple that can't be converted. Its tree fails only if a caller waits for it, if it is a dead letter already, or if the letter

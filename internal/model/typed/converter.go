@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
@@ -94,6 +95,9 @@ func (c *Converter) Check(t *gstorm.Tuple) error {
 	return nil
 }
 
+// IsCanonical reports whether the values of a tuple need no change. It may say no to some that need none.
+func (c *Converter) IsCanonical(values []any) bool { return c.firstToConvert(values) == len(c.fields) }
+
 // firstToConvert returns the index of the first typed field that may need a change, or the number of typed fields.
 func (c *Converter) firstToConvert(values []any) int {
 	for i := range c.fields {
@@ -149,7 +153,7 @@ func (f *field) withOffset(v any) any {
 
 // text converts a JSON array. It returns its argument if nothing changes.
 func (c *Converter) text(array []byte) (converted []byte, err error) {
-	text := string(array)
+	text := box.View(array) // results and errors have copies
 	copied, at, from := 0, 0, 1+strings.IndexByte(text, '[')
 	for i := range c.fields {
 		f := &c.fields[i]
