@@ -30,10 +30,10 @@ class RecordShapeTest < Minitest::Test
   end
 
   def test_a_struct_has_the_text_of_its_members_and_a_subclass_has_none
-    sums = Struct.new(:n, :class)
+    sums = Struct.new(:n, :end)
     shape = Gstorm::RecordShape.of_class(sums)
 
-    assert_equal '{"n":1,"class":"a"}', shape.text(sums.new(1, "a"))
+    assert_equal '{"n":1,"end":"a"}', shape.text(sums.new(1, "a"))
     assert_nil shape.text(Class.new(sums).new(1, "a"))
   end
 end
