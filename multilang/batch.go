@@ -13,7 +13,7 @@ import (
 const maxBatchParts = 1 << 16
 
 // keptBatchParts is the number of parts up to which their memory is reused for the next frame.
-const keptBatchParts = 1 << 12
+const keptBatchParts = 1 << 14
 
 // Why a frame with the command batch is not valid.
 var (
@@ -30,6 +30,8 @@ type batch struct {
 	others []part
 	puts   []placedPut // and timers
 	odd    []put       // those among them that are not plain
+	shapes []span      // of records
+	values []part      // of shapes and records
 	fails  []answered
 	acks   []answered
 	fault  error
@@ -69,12 +71,13 @@ type answered struct {
 
 // reset removes the last frame and everything that its parts keep in memory.
 func (b *batch) reset() {
-	if b.groups == nil && b.puts == nil && b.fails == nil && b.acks == nil && b.fault == nil {
+	if b.groups == nil && b.puts == nil && b.values == nil && b.fails == nil && b.acks == nil && b.fault == nil {
 		return
 	}
 	*b = batch{
 		groups: emptied(b.groups), heads: emptied(b.heads), rows: emptied(b.rows), others: emptied(b.others),
 		puts: emptied(b.puts), odd: emptied(b.odd), fails: emptied(b.fails), acks: emptied(b.acks),
+		shapes: emptied(b.shapes), values: emptied(b.values),
 	}
 }
 

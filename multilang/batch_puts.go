@@ -15,9 +15,14 @@ type put struct {
 	after     int64  // in milliseconds
 }
 
-// placedPut is where the frame has a plain put: the name of its state begins at from, and its value ends at to. For any other put to is 0,
-// and from is its index in batch.odd. Like row, it has no pointers.
+// placedPut is where the frame has a plain put: the name of its state begins at from, and its value ends at to. Like row, it has no pointers.
 type placedPut struct{ from, key, value, to int }
+
+// The values of placedPut.to for other puts.
+const (
+	oddPut    = 0  // from is its index in batch.odd
+	recordPut = -1 // from is the index of its key in batch.values, and key is the number of its shape
+)
 
 // changes scans the list of changed states: [state, key, value], or [state, key] for one that is deleted. Timers are
 // [name, key, tuple, milliseconds], or [name, key].
@@ -25,6 +30,9 @@ func (b *batch) changes(s *scanner, timers bool) bool {
 	return b.list(s, func() bool {
 		if !timers && b.plainPut(s) {
 			return true
+		}
+		if !timers && isRecord(s) {
+			return b.record(s)
 		}
 		var parts [4]part
 		n := 0
@@ -49,7 +57,7 @@ func (b *batch) changes(s *scanner, timers bool) bool {
 		case len(b.puts) == maxBatchParts:
 			b.fault = errBatchSize
 		default:
-			b.puts, b.odd = append(b.puts, placedPut{from: len(b.odd)}), append(b.odd, p)
+			b.puts, b.odd = append(b.puts, placedPut{from: len(b.odd), to: oddPut}), append(b.odd, p)
 		}
 		return ok
 	})
@@ -101,7 +109,11 @@ func hasAt(buf []byte, at int, first, second byte) bool {
 // put sets the empty message m to a put or timer.
 func (d *decoder) put(m *Message, placed placedPut) {
 	m.Command = Put
-	if placed.to > 0 {
+	if placed.to == recordPut {
+		d.record(m, d.batch.shapes[placed.key], d.batch.values[placed.from:])
+		return
+	}
+	if placed.to != oddPut {
 		buf := d.scan.buf
 		if name := buf[placed.from : placed.key-len(`",`)]; string(name) != d.lastState {
 			d.lastState = d.names.of(name)

@@ -55,6 +55,7 @@ const (
 	keyAcks
 	keySync
 	keyPuts
+	keyShapes
 	keyTimers
 	keyPosition
 	keyKeys
@@ -70,7 +71,7 @@ var keys = map[string]key{
 	"anchors": keyAnchors, "need_task_ids": keyNeedTaskIDs, "msg": keyMsg, "level": keyLevel, "name": keyName,
 	"params": keyParams, extensionKey: keyExtension, "busy": keyBusy, "idle": keyIdle, "class": keyClass, "file": keyFile, "line": keyLine, "lost": keyLost, "type": keyType,
 	"emits": keyEmits, "fails": keyFails, "acks": keyAcks, "sync": keySync, "puts": keyPuts, "timers": keyTimers, "position": keyPosition, "keys": keyKeys, "new": keyNew,
-	"initializing": keyInitializing, "rows": keyRows, "block": keyBlock, "match": keyMatch,
+	"initializing": keyInitializing, "rows": keyRows, "block": keyBlock, "match": keyMatch, "shapes": keyShapes,
 }
 
 // part is the text of one value of a message, as the scanner has found it. The zero part is a missing value or null.
@@ -87,6 +88,7 @@ func (p part) begins(c byte) bool { return len(p.text) > 0 && p.text[0] == c }
 // decoder parses messages. It reuses its memory for the next message.
 type decoder struct {
 	lastState string // the name in the last plain put
+	composed  []byte // the key and value of the last record
 
 	scan  scanner
 	parts [numKeys]part
@@ -127,6 +129,8 @@ func (d *decoder) member(name []byte) (ok bool) {
 		return d.batch.emits(s, d.key)
 	case keyPuts:
 		return d.batch.changes(s, false)
+	case keyShapes:
+		return d.batch.scanShapes(s)
 	case keyTimers:
 		return d.batch.changes(s, true)
 	case keyFails:

@@ -154,6 +154,12 @@ func AppendStates(dst []byte, keys [][]StateValue) []byte {
 	return append(dst, "]}"+frameEnd...)
 }
 
+// AppendNoStates is AppendStates for so many keys while no key at all has a value.
+func AppendNoStates(dst []byte, keys int) []byte {
+	dst = AppendStates(dst, make([][]StateValue, keys))
+	return append(dst[:len(dst)-len("}"+frameEnd)], `,"empty":true}`+frameEnd...)
+}
+
 func appendStates(dst []byte, values []StateValue) []byte {
 	dst = append(dst, '{')
 	first := true

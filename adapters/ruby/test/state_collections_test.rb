@@ -30,17 +30,19 @@ class StateCollectionsTest < Minitest::Test
 
     # Also what follows a failure.
     def restart
-      @states = Gstorm::KeyStates.new(@class.states, "k", "k", '["k"]')
-      @states.load(Gstorm::WireValues.load(JSON.generate({ "s" => @kind ? @stored&.to_a : @stored, **@more })), 1)
+      @slots = Gstorm::KeySlots.make("k", 0, Gstorm::StateSlots.size(1))
+      @class.states[0].slots.load(@slots, Gstorm::WireValues.load(JSON.generate({ "s" => @kind ? @stored&.to_a : @stored, **@more })), 1)
       @bolt = @class.allocate
-      @bolt.instance_variable_set(:@gstorm_states, @states)
+      @bolt.instance_variable_set(:@gstorm_slots, @slots)
     end
 
     def ack
-      change = @states.changes
-      return unless change[0]
+      state = @class.states[0].slots
+      _, put = state.change(@slots)
+      return unless put
 
-      @sent << JSON.parse(change[1].to_s)
+      batch = JSON.parse(%({"shapes":#{JSON.generate(state.shapes)},"puts":[#{put.is_a?(String) ? put : JSON.generate(put)}]}))
+      @sent << States.without_records(batch)["puts"][0][2]
       @kind ? @sent.last.each { |edit| apply(edit) } : @stored = @sent.last
     end
 

@@ -81,6 +81,34 @@ class StateTest < Minitest::Test
     end
   end
 
+  def test_an_empty_host_is_asked_again_only_after_a_key_was_dropped
+    states = States.new
+    states.reports_empty = true
+    bolt("state(:n) { 0 }\non_receive { |t| self.n += 1; raise 'oh' if t.item == 'odd' && !@failed && @failed = true; n }", states: states) do
+      states.handle(%w[a x]).handle(%w[b x], %w[a x])
+      assert_equal [[["a"]]], states.asked
+      states.handle(%w[b odd])
+      assert_equal [[1], [1], [2], [2]], states.emitted
+    end
+  end
+
+  def test_a_host_that_was_empty_has_the_keys_that_the_cache_has_no_room_for
+    states = States.new
+    states.reports_empty = true
+    bolt("state(:n) { 0 }\non_receive { self.n += 1 }", states: states, conf: { "gstorm.state.cache" => 1 }) do
+      states.handle(%w[a x], %w[b x]).handle(%w[c x]).handle(%w[a x], %w[b x], %w[c x])
+      assert_equal [1, 1, 1, 2, 2, 2], states.emitted.flatten
+    end
+  end
+
+  def test_a_record_has_keys_of_any_kind
+    keys = ["é\"", 7, nil, true, 0.5, ["a"], [], { "k" => [1] }]
+    bolt("state(:s) { { n: 0 } }\non_receive { s[:n] += 1 }") do |states|
+      2.times { states.handle(*keys.map { |key| [key, "x"] }) }
+      assert_equal keys.to_h { |key| [[key], { "s" => { "n" => 2 } }] }, states.values
+    end
+  end
+
   def test_only_what_has_changed_is_written
     bolt("state(:items) { [] }\nstate(:n) { 0 }\non_receive { |t| t.item == 'read' ? [items.size, n].sum : (items << t.item; self.n += 1) }") do |states|
       states.handle(%w[a x])

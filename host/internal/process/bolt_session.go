@@ -472,9 +472,14 @@ func (s *boltSession) answerGet(m *multilang.Message) {
 	if err != nil {
 		s.warn(err.Error())
 	}
+	isEmpty := s.Memory.IsEmpty()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.urgent = multilang.AppendStates(s.urgent, values)
+	if isEmpty {
+		s.urgent = multilang.AppendNoStates(s.urgent, len(values))
+	} else {
+		s.urgent = multilang.AppendStates(s.urgent, values)
+	}
 }
 
 // answerEmit sends the task IDs of an emit unless the child knows them already, and those of later emits when it is time. If the

@@ -160,7 +160,7 @@ func (c *Child) spec() (child.Spec, error) {
 		greeting.Extension = greeting.Extension.With(feature)
 	}
 	if c.Memory.Table != nil {
-		greeting.Extension = greeting.Extension.With(multilang.FeatureEvict)
+		greeting.Extension = greeting.Extension.With(multilang.FeatureEvict).With(multilang.FeatureRecords)
 	}
 	computesBlocks := c.AnswersAtOnce && c.Component.OnlyComputes()
 	isSerialFunction := c.Component.IsSQLFunction() && task.Concurrency(c.Component) == 1

@@ -256,6 +256,14 @@ func (m *Memory) Get(asked *multilang.Message) ([][]multilang.StateValue, error)
 	return values, nil
 }
 
+// IsEmpty reports whether it is certain that no key has a value of a declared state, in memory or spilled.
+func (m *Memory) IsEmpty() bool {
+	m.Mutex.Lock()
+	defer m.Mutex.Unlock()
+	hasSpilled := func(name string) bool { return m.Table.State(name).HasSpilled() }
+	return m.Table != nil && m.Table.Len() == 0 && m.Collections == nil && !slices.ContainsFunc(m.Names, hasSpilled)
+}
+
 // smallValue is the size below which the limit in keys is enough for a cache, so that Put need not look up the former value.
 const smallValue = 256
 

@@ -131,7 +131,7 @@ func (h *handshake) forComponent(kind gstorm.Kind, raw bool) *multilang.Handshak
 	}
 	offer := multilang.Offer()
 	if kind == gstorm.BoltKind && h.Conf[gstorm.States] != nil {
-		offer = offer.With(multilang.FeatureState)
+		offer = offer.With(multilang.FeatureState).With(multilang.FeatureRecords)
 	}
 	return &multilang.Handshake{Conf: h.Conf, Extension: offer, Context: multilang.Context{
 		TaskID: c.TaskID, ComponentID: c.ComponentID, TaskComponents: c.TaskComponents, Streams: c.Streams, OutputFields: shown(c.OutputFields), Targets: targets,

@@ -2,11 +2,27 @@
 
 # Plays the host for a bolt with state: keeps the values, answers questions for them, and gives failed tuples to the bolt again.
 class States
-  OFFER = { "v" => 1, "features" => %w[finished busy error_at batch state] }.freeze
+  OFFER = { "v" => 1, "features" => %w[finished busy error_at batch state records] }.freeze
 
   # values: {key => {state => value}}, each key an Array. asked: the keys of each question. emitted: the values of the tuples. batches:
   # all batches. errors: the texts of the errors. timers: {key => {name => [tuple, milliseconds]}}.
   attr_reader :values, :asked, :emitted, :batches, :errors, :timers
+
+  # Whether its answers say that there are no values at all.
+  attr_writer :reports_empty
+
+  # Returns a batch with its records as the puts that they stand for.
+  def self.without_records(batch)
+    return batch unless batch["shapes"]
+
+    puts = batch["puts"].map do |put|
+      next put unless put[0].is_a?(Integer)
+
+      (state, *members), key, *values = batch["shapes"][put[0]], *put.drop(1)
+      [state, key.is_a?(Array) ? key : [key], members.empty? ? values[0] : members.zip(values).to_h]
+    end
+    batch.except("shapes").merge("puts" => puts)
+  end
 
   def initialize
     @values = {}
@@ -55,7 +71,7 @@ class States
     case message["command"]
     when "get" then answer(message["keys"])
     when "error" then @errors << message["msg"]
-    when "batch" then apply(message)
+    when "batch" then apply(States.without_records(message))
     end
   end
 
@@ -63,7 +79,7 @@ class States
 
   def answer(keys)
     @asked << keys
-    @host.write("command" => "values", "values" => keys.map { |key| @values[key] || {} })
+    @host.write("command" => "values", "values" => keys.map { |key| @values[key] || {} }, "empty" => @reports_empty && @values.empty?)
   end
 
   def apply(batch)

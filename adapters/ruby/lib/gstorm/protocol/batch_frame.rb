@@ -1,5 +1,7 @@
 # frozen_string_literal: true
 
+require "json"
+
 module Gstorm
   # Collects emits, fails and acks for one message to a host with the feature batch. The host applies the emits before
   # the others.
@@ -50,8 +52,9 @@ module Gstorm
       @last = last
     end
 
-    # Adds changes of states: see Effects#put.
-    def put(changes)
+    # Adds changes of states: see Effects#put. shapes: those of all records so far, if there are records among the changes.
+    def put(changes, shapes = nil)
+      @shapes = shapes if shapes
       @puts << changes
     end
 
@@ -90,6 +93,7 @@ module Gstorm
       text = +'{"command":"batch"'
       text << ',"emits":[' << @emits << "]]}]" if @open
       text << ',"position":' << @position.to_s if @position
+      text << ',"shapes":' << JSON.generate(@shapes) if @shapes
       text << ',"puts":[' << @puts.delete_prefix(",") << "]" unless @puts.empty?
       text << ',"timers":[' << @timers.delete_prefix(",") << "]" unless @timers.empty?
       text << ',"fails":[' << @fails << "]" unless @fails.empty?
@@ -102,7 +106,7 @@ module Gstorm
     def clear
       [@emits, @fails, @acks, @puts, @timers].each(&:clear)
       @open = false
-      @position = nil
+      @position = @shapes = nil
       @first = @last = NONE
     end
 

@@ -137,13 +137,14 @@ module Gstorm
       @inbox.ids(answer)
     end
 
-    # Asks for the states of keys, given as JSON texts. Returns the values of each as {name => value}. Yields if they may have Tags.
+    # Asks for the states of keys, given as JSON texts. Returns the values of each as {name => value}, and whether the host has no values at
+    # all. Yields if they may have Tags.
     def states(keys)
       @outbox.send(%({"command":"get","keys":[#{keys.join(",")}]}))
       @outbox.flush
       text = @inbox.values or raise Hangup, "the host has ended the input before it has sent states"
       yield if block_given? && text.include?(Tags::MARK)
-      WireValues.load(text)["values"]
+      WireValues.load(text).values_at("values", "empty")
     end
 
     # Adds an emit that does not ask for task ids to the current batch: see BatchFrame.

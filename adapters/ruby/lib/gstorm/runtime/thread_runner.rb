@@ -73,7 +73,7 @@ module Gstorm
       @session.handling
       messages.compact!
       frames = messages.select { |message| message["batch"] }
-      frames.group_by(&@tuple_class).each { |tuples, some| states_of(tuples, some.flat_map { |frame| frame["batch"] }) } if frames.size > 1
+      frames.group_by(&@tuple_class).each { |tuples, some| slots_of(tuples, some.flat_map { |frame| frame["batch"] }) } if frames.size > 1
       messages.each { |message| take(message, &) }
     end
 
@@ -93,12 +93,12 @@ module Gstorm
     end
 
     def take_frame(tuples, first, rows)
-      rows.zip(states_of(tuples, rows)).each.with_index(first) do |(row, states), id|
-        states && @blocked.key?(states.json) ? @session.fail(id) : @lanes.add(tuples.make(id, row), states, @gathers)
+      rows.zip(slots_of(tuples, rows)).each.with_index(first) do |(row, slots), id|
+        slots && @blocked.key?(KeySlots.json(slots)) ? @session.fail(id) : @lanes.add(tuples.make(id, row), slots, @gathers)
       end
     end
 
-    def states_of(tuples, rows)
+    def slots_of(tuples, rows)
       return [] if !@cache || rows.empty?
 
       tuples.stream == Tuple::TIMER ? @cache.take_keys(rows.map(&:last)) : @cache.take(tuples, rows)
@@ -106,9 +106,9 @@ module Gstorm
 
     def start(lane)
       now = @session.clock
-      if lane.states&.ends&.<(now) && !@session.inbox.ended? # the ttl of a value may be over
-        @cache.forget(lane.states)
-        lane.states = @cache.current(lane.states)
+      if lane.slots&.[](KeySlots::EXPIRES)&.<(now) && !@session.inbox.ended? # the ttl of a value may be over
+        @cache.forget(lane.slots)
+        lane.slots = @cache.current(lane.slots)
       end
       @running[lane.calls[0]] = now
       @todo << lane.calls[0]
@@ -164,10 +164,10 @@ module Gstorm
 
     # Discards what a call has done, and fails its tuples and all later ones of its key.
     def refuse(call)
-      if (states = call.lane.states)
+      if (slots = call.lane.slots)
         @effects.undo
-        @cache.forget(states)
-        @blocked[states.json] = call.tuples[0].gstorm_wire_id
+        @cache.forget(slots)
+        @blocked[KeySlots.json(slots)] = call.tuples[0].gstorm_wire_id
       end
       @lanes.remove(call.lane).each { |tuple| @collector.fail(tuple) }
     end

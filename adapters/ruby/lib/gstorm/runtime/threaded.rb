@@ -57,6 +57,6 @@ module Gstorm
     end
 
     def gstorm_current_tuple = (Lanes::Call.current&.anchors if @gstorm_auto_anchor)
-    def gstorm_states = Lanes::Call.current&.lane&.states || super
+    def gstorm_slots = Lanes::Call.current&.lane&.slots || super
   end
 end

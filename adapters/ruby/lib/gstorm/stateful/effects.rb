@@ -8,17 +8,16 @@ module Gstorm
   #
   # StateCollector uses this in the places of Session and Outbox.
   class Effects
-    # Precedes the beginning of a change that is about a timer.
-    TIMER = "timer "
-
     # The tuple that is being handled, or nil.
     attr_accessor :tuple
 
-    # The KeyStates for which answer is called, unless it gets them.
-    attr_writer :states
+    # The slots of the key for which answer is called, unless it gets them.
+    attr_writer :slots
 
-    # typed: the places of the default stream's fields that have a type.
-    def initialize(outbox, typed)
+    # states: see Stateful::Declarations#states. typed: the places of the default stream's fields that have a type.
+    def initialize(outbox, states, typed)
+      @states = states.map(&:slots)
+      @only_state = (@states[0] if @states.one?)
       @outbox = outbox
       @typed = typed
       @outbox.effects = self
@@ -76,15 +75,17 @@ module Gstorm
     # Sets a timer to a number of milliseconds after the time of the tuple; nil deletes it. key: as JSON text.
     def timer(name, key, after)
       @sets_timers = true
-      (@timers ||= []).push("#{TIMER}[#{JSON.generate(name)},#{key}", after && "#{@tuple.gstorm_wire_id},#{after}")
+      head = "[#{JSON.generate(name)},#{key}"
+      (@timers ||= []).push(head, after ? "#{head},#{@tuple.gstorm_wire_id},#{after}]" : "#{head}]")
       nil
     end
 
-    # Acks a tuple after its handler: see Outbox#answer. states: its KeyStates. Raises a StateError, and has added nothing then.
+    # Acks a tuple after its handler: see Outbox#answer. slots: those of its key. Raises a StateError, and has added nothing then.
     # There is no lock, because this is called for each tuple. Instead each tuple has an element in @changes, and then one in @texts, which says
     # that it is complete.
-    def answer(id, text, states = @states)
-      @changes << (@timers ? with_timers(states.changes) : states.changes)
+    def answer(id, text, slots = @slots)
+      changes = @only_state ? @only_state.change(slots) : changes_of(slots)
+      @changes << (@timers ? with_timers(changes) : changes)
       if @rows || id != @last + 1 || !@emits.empty? || text && @plain
         encode_plain
         text = take_rows(text) if @rows
@@ -97,7 +98,7 @@ module Gstorm
 
     # Acks the tuples of a Lanes::Call, with its emits, changes and timers. Raises a StateError, and has added nothing then.
     def answer_call(call)
-      changes = call.lane.states.changes
+      changes = changes_of(call.lane.slots)
       @tuple = call.tuples.last
       call.timers.each { |arguments| timer(*arguments) }
       @changes << (@timers ? with_timers(changes) : changes)
@@ -135,27 +136,33 @@ module Gstorm
       @rows = [WireValues::PLAIN.generate(rows)[1...-1], *@rows].join(",")
     end
 
-    # Adds the last change of each value to a message, as JSON texts with a comma before each. The host applies a message as a whole, so it
-    # needs no others. changes: an Array for each tuple, with two elements for each change: its beginning, "[state,key", and the value. That is
-    # an Integer, JSON text, or nil to delete.
+    def changes_of(slots)
+      changes = []
+      i = -1
+      changes.concat(@states[i].change(slots)) while (i += 1) < @states.size
+      changes
+    end
+
+    # Adds the last change of each value to a message. The host applies a message as a whole, so it needs no others. changes: an Array for each
+    # tuple, with two elements for each change. The first is equal for changes that replace each other, and only that of a timer is a String.
+    # The second is the change as JSON text, or a record.
     def put(batch, changes)
       last = Hash[*[].concat(*changes)]
       if @sets_timers
-        timers, last = last.partition { |head, _| head.start_with?(TIMER) }.map(&:to_h)
-        batch.set_timers(changes_text(timers.transform_keys { |head| head.delete_prefix(TIMER) }))
+        timers, last = last.partition { |head, _| String === head }.map(&:to_h)
+        batch.set_timers(",#{timers.values.join(",")}") unless timers.empty?
       end
-      batch.put(changes_text(last))
+      records = last.values
+      unless records.all?(Array)
+        batch.put(",#{records.grep(String).join(",")}")
+        records = records.grep(Array)
+      end
+      batch.put(",#{WireValues::PLAIN.generate(records)[1...-1]}", @states.flat_map(&:shapes)) unless records.empty?
     end
-
-    def changes_text(changes)
-      changes.values.all? ? format(",%s,%s]" * changes.size, *changes.flatten) : changes.map { |head, value| change(head, value) }.join
-    end
-
-    def change(head, value) = value.nil? ? ",#{head}]" : ",#{head},#{value}]"
 
     # Moves @timers to the changes of the tuple.
     def with_timers(changes)
-      changes.concat(@timers)
+      changes += @timers
       @timers = nil
       changes
     end

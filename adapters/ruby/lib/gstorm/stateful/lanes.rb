@@ -8,8 +8,8 @@ module Gstorm
     MOST_WAITING = 10_000
     WEIGHT_BYTES = 2048
 
-    # The calls of one key, oldest first. states: its KeyStates, or nil.
-    Lane = Struct.new(:id, :states, :calls)
+    # The calls of one key, oldest first. slots: see KeySlots; nil without state.
+    Lane = Struct.new(:id, :slots, :calls)
 
     # One call of a handler: about one tuple, or about a batch. While it is gathering, later tuples of the key join it, and it can't start.
     # emits and timers are held until it has ended.
@@ -57,9 +57,9 @@ module Gstorm
     def full? = @weight >= MOST_WAITING
 
     # Adds a tuple behind the others of its key. gathers: whether it waits for close_all, together with later ones.
-    def add(tuple, states, gathers)
-      id = states ? states.id : tuple.gstorm_wire_id
-      lane = @by_id[id] ||= Lane.new(id, states, [])
+    def add(tuple, slots, gathers)
+      id = slots ? slots[KeySlots::ID] : tuple.gstorm_wire_id
+      lane = @by_id[id] ||= Lane.new(id, slots, [])
       if lane.calls.last&.gathering
         lane.calls.last.tuples << tuple
       else

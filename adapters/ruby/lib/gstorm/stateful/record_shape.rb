@@ -1,18 +1,20 @@
 # frozen_string_literal: true
 
-require "json"
 require "gstorm/protocol/wire_values"
 require "gstorm/stateful/defaults"
 require "gstorm/types/tags"
 
 module Gstorm
-  # Writes the JSON text of records: Hashes that have the same keys in the same order, or the objects of one Struct or Data. Their values are
-  # numbers, short Strings, true, false or nil. That takes a fraction of the time of JSON and of the checks before it.
+  # Makes the puts of records: Hashes that have the same keys in the same order, or the objects of one Struct or Data. Their values are numbers,
+  # short Strings, true, false or nil. Such a put is a flat Array, which JSON writes in a fraction of the time of a Hash: see spec/protocol.md.
   class RecordShape
     MAX_KEYS = 16
 
     # A record is written after each handler, even after one that has not read it. So it must be short.
     MAX_STRING = 200
+
+    # See scalar.
+    UNFIT = :unfit
 
     # Returns the shape of a Hash, or nil if it has no suitable keys.
     def self.of(hash)
@@ -26,56 +28,60 @@ module Gstorm
       new(names, of) if names.size.between?(1, MAX_KEYS) && names.all?(/\A[a-z_]\w*\z/) && of.members.all? { |member| of.public_method_defined?(member) }
     end
 
-    # Returns the JSON text of a value that a record can have; otherwise nil.
-    def self.scalar_text(value)
+    # Returns a value that a record can have as JSON is to get it: a copy of a String, and the tag of a decimal. Otherwise it returns UNFIT.
+    def self.scalar(value)
       case value
-      when String then string_text(value)
-      when Float then value.to_s if value.finite?
-      when nil then "null"
-      when Integer, true, false then value.to_s
-      else Tags.decimal_text(value)
+      when String then value.bytesize <= MAX_STRING && value.instance_of?(String) && WireValues.plain_text?(value) ? "#{value}" : UNFIT
+      when Float then value.finite? ? value : UNFIT
+      when nil, Integer, true, false then value
+      else Tags.of_decimal(value) || UNFIT
       end
     end
 
-    def self.string_text(string)
-      return unless string.bytesize <= MAX_STRING && string.instance_of?(String)
+    # Whether two equal results of scalar have the same text, which 1 and 1.0 have not, nor 0.0 and -0.0.
+    def self.same?(value, other) = value.equal?(other) || value.eql?(other) && !value.eql?(0.0)
 
-      WireValues.bare_text?(string) ? "\"#{string}\"" : (WireValues::PLAIN.generate([string])[1...-1] if WireValues.plain_text?(string))
-    end
-    private_class_method :string_text
+    # The names of the members.
+    attr_reader :keys
 
-    # Defines the method text(record), which returns nil for a value of another shape. It is made of source code, because loops would take
-    # most of its time. of: the class of the records; nil: they are Hashes.
+    # Defines the method put(record, number, key, stored), which returns [number, key, value, ...], or nil for a value of another shape.
+    # stored is nil, or has the values that the host has. Then put returns false if they are the same, and otherwise replaces them.
+    # The method is made of source code, because loops would take most of its time. of: the class of the records; nil: they are Hashes.
     def initialize(keys, of = nil)
       @keys = keys
       @symbols = keys.map(&:to_sym)
       @of = of
       places = 0...keys.size
-      members = places.map { |i| "#{"#{JSON.generate(keys[i])}:".dump[1...-1]}\#{value#{i}}" }
       singleton_class.class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
         # frozen_string_literal: true
-        def text(record)
+        def put(record, number, key, stored)
           #{of ? reading_members(places) : reading_entries(places)}
-          return unless #{places.map { |i| "(Integer === value#{i} || (value#{i} = RecordShape.scalar_text(value#{i})))" }.join(" && ")}
+          return unless #{places.map { |i| "(Integer === value#{i} || RecordShape::UNFIT != (value#{i} = RecordShape.scalar(value#{i})))" }.join(" && ")}
 
-          "{#{members.join(",")}}"
+          if stored
+            return false if #{places.map { |i| "value#{i} == stored[#{i}] && RecordShape.same?(value#{i}, stored[#{i}])" }.join(" && ")}
+
+            #{places.map { |i| "stored[#{i}] = value#{i}" }.join("\n")}
+          end
+          [number, key, #{places.map { |i| "value#{i}" }.join(", ")}]
         end
       RUBY
     end
 
     # Returns the initial value of a key as Restorable.form would, if it is a record of this shape without a default; otherwise nil.
     def adopt(value)
-      return (value if text(value)) if @of
+      return (value if fits?(value)) if @of
       return unless value.instance_of?(Hash) && !value.compare_by_identity? && !Defaults.any?(value)
+      return IndifferentHash[value] if fits?(value)
+      return unless value.keys == @symbols
 
-      keys = value.keys
-      return unless keys == @keys || keys == @symbols
-
-      record = IndifferentHash[keys == @keys ? value : @keys.zip(value.values)]
-      record if text(record)
+      record = IndifferentHash[@keys.zip(value.values)]
+      record if fits?(record)
     end
 
     private
+
+    def fits?(record) = put(record, nil, nil, nil)
 
     def reading_members(places)
       "return unless record.instance_of?(@of)\n#{places.map { |i| "value#{i} = record.#{@keys[i]}" }.join("\n")}"

@@ -26,6 +26,9 @@ module Gstorm
     # The RecordShape of its class, or of its first Hash; nil: there is none so far.
     attr_reader :shape
 
+    # Its StateSlots, once a class has declared it.
+    attr_accessor :slots
+
     # version: nil for 1. migrations: what converts a value to the next version, by the version that it reads.
     attr_reader :version, :migrations
 
@@ -72,18 +75,19 @@ module Gstorm
       @json.generate(@has_tags ? Tags.write(data) : data)
     end
 
-    # Returns the JSON text of a value that has the state's shape, and that restorable would return as it is; otherwise nil.
-    def record_text(value, defaults)
-      return @shape&.text(value) if @conversion
-      return unless flat_hash?(value, defaults)
+    # Returns what RecordShape#put does, or nil if restorable would not return the value as it is.
+    def record_put(value, defaults, number, key, stored)
+      unless @conversion
+        return unless flat_hash?(value, defaults)
 
-      @shape = RecordShape.of(value) if @awaits_shape
-      @awaits_shape = false
-      @shape&.text(value)
+        @shape = RecordShape.of(value) if @awaits_shape
+        @awaits_shape = false
+      end
+      @shape&.put(value, number, key, stored)
     end
 
-    # Returns the JSON text of a scalar, or of a flat Hash or Array, that restorable would return as it is. Otherwise it returns nil, and the
-    # caller has to use that and checked_text.
+    # Returns the JSON text of a flat Hash or Array that restorable would return as it is. Otherwise it returns nil, and the caller has to use
+    # that and checked_text.
     def flat_text(value, defaults)
       return if @conversion
 
@@ -93,7 +97,7 @@ module Gstorm
         items = value.values
         value = Hash[value] # JSON is faster for a Hash of no subclass
       else
-        return RecordShape.scalar_text(value) unless value.instance_of?(Array)
+        return unless value.instance_of?(Array)
 
         items = value
       end

@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
-require "gstorm/stateful/key_states"
+require "gstorm/stateful/key_slots"
+require "gstorm/stateful/state_slots"
 
 module Gstorm
   # The states of the keys that a bolt has had lately. No other process changes them, so the host is only asked for what is not here.
@@ -10,9 +11,6 @@ module Gstorm
 
     # For this part of its ttl a value from the host is used before the host is asked again. Only the host knows when it was written.
     FRESH = 0.01
-
-    # The id of a key that has several fields or none: see take. It equals no value of a single field.
-    Several = Struct.new(:key)
 
     # See Lanes#by_id. Their states are in use, and so are not loaded again.
     attr_writer :lanes
@@ -24,32 +22,35 @@ module Gstorm
       @limit = session.config[CONFIG] || LIMIT
       @states = states
       @some_end = states.any?(&:ttl)
-      @keys = {} # {id => KeyStates}, the least recently used first
+      @keys = {} # {id => slots}, the least recently used first
       @older = {} # those that were not used since the last eviction; no id is in both
       @evictions = 0
+      @last_number = 0 # see KeySlots::NUMBER
+      @host_was_empty = @has_dropped = false # without a dropped key, the host then has none that is not here
       @fields = {}
     end
 
-    # Returns the KeyStates of each tuple of a frame, in one question to the host if some are not here. tuples: the class of the tuples.
+    # Returns the slots of each tuple's key in a frame, in one question to the host if some are not here. tuples: the class of the tuples.
     # rows: their values.
     def take(tuples, rows) = take_all(rows, @fields[tuples] ||= key_fields(tuples))
 
     # Like take, for keys instead of tuples.
     def take_keys(keys) = take_all(keys, [*0...keys[0].size])
 
-    # Returns the states, or what the host has of them if a handler has failed that may have changed them.
-    def current(states)
-      return states unless states.forgotten
+    # Returns the slots, or new ones with what the host has if a handler has failed that may have changed them.
+    def current(slots)
+      return slots unless slots[KeySlots::FORGOTTEN]
 
-      promote([states.id])
-      @keys[states.id] || ask([states.id]).first
+      id = slots[KeySlots::ID]
+      promote([id])
+      @keys[id] || ask([id]).first
     end
 
     # Must be called when a handler has failed.
-    def forget(states)
-      states.forgotten = true
-      @keys.delete(states.id)
-      @older.delete(states.id)
+    def forget(slots)
+      slots[KeySlots::FORGOTTEN] = @has_dropped = true
+      @keys.delete(slots[KeySlots::ID])
+      @older.delete(slots[KeySlots::ID])
     end
 
     # Removes the keys that were not used since the last eviction, if the host has asked for another one.
@@ -58,6 +59,7 @@ module Gstorm
       return if asked == @evictions
 
       @evictions = asked
+      @has_dropped ||= !@older.empty?
       @older = @keys
       @keys = {}
     end
@@ -73,15 +75,11 @@ module Gstorm
         found = find(ids)
       end
       unless found&.all?
-        ids = rows.map { |row| id(row, fields) } unless ids&.all?(String)
-        promote(ids) unless @older.empty?
-        found = find(ids)
-        unless found.all?
-          ids.each { |id| @keys[@lanes[id].id] = @lanes[id].states if @lanes.key?(id) } if @lanes
-          ask(ids.uniq.reject { |id| @keys.key?(id) })
-          found = @keys.values_at(*ids)
-          @older.shift while !@older.empty? && @older.size + @keys.size > @limit
+        unless ids && (ids.all?(String) || ids.all?(Integer))
+          ids = rows.map { |row| id(row, fields) }
+          found = find(ids)
         end
+        add_missing(ids, found)
       end
       keep(ids) if @keys.size > @limit / 2
       found
@@ -96,29 +94,54 @@ module Gstorm
       return found unless @some_end
 
       now = @session.clock
-      ended = found.select { |states| (ends = states&.ends) && ends < now }
-      ended.each { |states| @keys.delete(states.id) }
-      ended.empty? ? found : @keys.values_at(*ids)
+      ended = found.select { |slots| slots && (expires = slots[KeySlots::EXPIRES]) && expires < now }
+      return found if ended.empty?
+
+      @has_dropped = true
+      ended.each { |slots| @keys.delete(slots[KeySlots::ID]) }
+      @keys.values_at(*ids)
     end
 
     # Removes the least recently used keys if there are too many. ids: the latest ones. While there are few keys, their order doesn't matter.
     def keep(ids)
       ids.each { |id| @keys[id] = @keys.delete(id) }
-      @keys.shift while @keys.size > @limit
+      drop_oldest(@keys) while @keys.size > @limit
     end
 
-    # Asks the host for the states of keys.
+    def drop_oldest(keys)
+      @has_dropped = true
+      keys.shift
+    end
+
+    # Replaces each nil in found by the slots of the id at that place.
+    def add_missing(ids, found)
+      places = []
+      i = -1
+      (places << i unless found[i]) while (i += 1) < found.size
+      missing = ids.values_at(*places)
+      promote(missing) unless @older.empty?
+      find(missing) if @some_end # removes those that have expired
+      missing.each { |id| @keys[@lanes[id].id] = @lanes[id].slots if @lanes.key?(id) } if @lanes
+      ask(missing.uniq.reject { |id| @keys.key?(id) })
+      places.each { |place| found[place] = @keys[ids[place]] }
+      drop_oldest(@older) while !@older.empty? && @older.size + @keys.size > @limit
+    end
+
+    # Adds the slots of keys that are not here, and returns them.
     def ask(ids)
-      keys = ids.map { |id| key_text(id) }
-      ids.zip(keys, @session.states(keys) { @states.each(&:expect_tags) }).map do |id, key, values|
-        id = id.dup.freeze if id.is_a?(String) # the tuple has the same object
-        states = KeyStates.new(@states, id, id.is_a?(Several) ? id.key : id, key)
-        states.load(values, FRESH) unless values.empty?
-        @keys[id] = states
+      size = StateSlots.size(@states.size)
+      added = ids.map { |id| KeySlots.make(id, @last_number += @states.size, size) }
+      host_has_none = @host_was_empty && !@has_dropped
+      load(added) unless added.empty? || host_has_none
+      added.each { |slots| @keys[slots[KeySlots::ID]] = slots }
+    end
+
+    def load(added)
+      all_values, @host_was_empty = @session.states(added.map { |slots| KeySlots.json(slots) }) { @states.each(&:expect_tags) }
+      added.zip(all_values) do |slots, values|
+        @states.each { |state| state.slots.load(slots, values, FRESH) } unless values.empty?
       end
     end
-
-    def key_text(id) = WireValues.bare_text?(id) ? "[\"#{id}\"]" : JSON.generate(id.is_a?(Several) ? id.key : [id])
 
     # The positions of the fields by which the bolt is subscribed to the stream of the tuples.
     def key_fields(tuples)
@@ -126,10 +149,10 @@ module Gstorm
       (grouping["fields"] || []).map { |field| tuples.fields.index(field) }
     end
 
-    # What a key has in @keys: the value of its field, or Several.
+    # What a key has in @keys: the value of its field, or KeySlots::Several.
     def id(row, fields)
       values = fields.map { |field| exact(row[field]) }
-      values.size == 1 ? values[0] : Several.new(values)
+      values.size == 1 ? values[0] : KeySlots::Several.new(values)
     end
 
     # 1 and 1.0 are the same key.

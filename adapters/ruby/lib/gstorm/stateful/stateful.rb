@@ -1,9 +1,9 @@
 # frozen_string_literal: true
 
-require "gstorm/stateful/key_states"
 require "gstorm/stateful/state"
 require "gstorm/stateful/state_cache"
 require "gstorm/stateful/state_collector"
+require "gstorm/stateful/state_slots"
 
 module Gstorm
   # What `state` makes of a bolt. gstorm keeps a value of each state for each key, and a key is what the bolt's tuples are grouped by.
@@ -25,7 +25,7 @@ module Gstorm
       # The states of the class. The number of a state, by which its methods find the values, is its place here.
       def states = inherited_from(:states, []) + (@gstorm_states || [])
       def component_config(*) = super.merge(CONFIG => states.to_h { |state| [state.name, state.config] })
-      def features = %w[state order evict] + (self < Batching ? ["batching"] : [])
+      def features = %w[state order evict records] + (self < Batching ? ["batching"] : [])
 
       # A bolt with state answers its tuples when their handler returns, and each call is about one key.
       def mistakes
@@ -39,34 +39,37 @@ module Gstorm
 
       private
 
-      # Returns the number of the state.
+      # Returns the StateSlots of the state.
       def add_state(state)
         check_state(state.name.to_sym)
         (@gstorm_states ||= []) << state
-        states.size - 1
+        state.slots = StateSlots.new(state, states.size - 1)
       end
 
       def declare_collection(state)
-        number = add_state(state)
-        define_method(state.name) { gstorm_states.collection(number) }
-        define_method(:"#{state.name}=") { |values| gstorm_states.collection(number).replace(values) }
+        slots = add_state(state)
+        define_method(state.name) { slots.collection(gstorm_slots) }
+        define_method(:"#{state.name}=") { |values| slots.collection(gstorm_slots).replace(values) }
       end
 
       def declare_state(state, first)
         name = state.name
-        number = add_state(state)
+        slots = add_state(state)
+        constant = :"GSTORM_STATE_#{states.size}"
+        const_set(constant, slots)
+        private_constant constant
         define_method(:"gstorm_first_#{name}", &first || -> {})
         # A source with the name in it, because closures are slower.
         class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
           def #{name}
-            (@gstorm_slots[#{(KeyStates::WIDTH * number) + KeyStates::READY}] if @gstorm_slots && Thread.current == @gstorm_thread) ||
-              gstorm_states.read(#{number}) { gstorm_first_#{name} }
+            (@gstorm_slots[#{slots.ready}] if @gstorm_slots && Thread.current == @gstorm_thread) ||
+              #{constant}.read(gstorm_slots) { gstorm_first_#{name} }
           end
 
           def #{name}=(value)
-            states = @gstorm_states && Thread.current == @gstorm_thread ? @gstorm_states : gstorm_states
-            states.defaults(#{number}) { gstorm_first_#{name} } if #{state.conversion ? "value" : "value.is_a?(Enumerable)"}
-            states.write(#{number}, value)
+            slots = @gstorm_slots && Thread.current == @gstorm_thread ? @gstorm_slots : gstorm_slots
+            #{constant}.defaults(slots) { gstorm_first_#{name} } if #{state.conversion ? "value" : "value.is_a?(Enumerable)"}
+            #{constant}.write(slots, value)
           end
         RUBY
       end
@@ -82,7 +85,7 @@ module Gstorm
 
     # The key of the tuple that is being handled: the value of the field that the bolt's tuples are grouped by, or an Array if there
     # are several or none.
-    def key = gstorm_states.key
+    def key = KeySlots.key(gstorm_slots)
 
     # See Bolt#emit. Most emits have plain values and no options.
     ruby2_keywords def emit(*values)
@@ -131,22 +134,21 @@ module Gstorm
           look += @gstorm_collector.pace if i == look
           @gstorm_plain_id = id = first + i
           @gstorm_tuple = tuple = tuples.make(id, rows[i])
-          states = keys[i]
+          slots = keys[i]
           i += 1
-          next @gstorm_collector.fail(tuple) if !blocked.empty? && blocked.key?(states.json)
+          next @gstorm_collector.fail(tuple) if !blocked.empty? && blocked.key?(KeySlots.json(slots))
 
-          states = @gstorm_cache.current(states) if states.forgotten
-          @gstorm_states = states
+          slots = @gstorm_cache.current(slots) if slots[KeySlots::FORGOTTEN]
+          @gstorm_slots = slots
           @gstorm_emitted = false
-          @gstorm_slots = states.slots
           effects.tuple = tuple
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
           if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
-            effects.answer(id, nil, states)
+            effects.answer(id, nil, slots)
             tuple.gstorm_settled = true
           else
-            effects.states = states
+            effects.slots = slots
             gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
           end
         end
@@ -156,7 +158,7 @@ module Gstorm
         yield e, tuple
         retry
       ensure
-        @gstorm_tuple = @gstorm_states = @gstorm_slots = @gstorm_plain_id = nil
+        @gstorm_tuple = @gstorm_slots = @gstorm_plain_id = nil
       end
     end
 
@@ -187,18 +189,18 @@ module Gstorm
     # Forgets what the handler of the tuple has done, so that the tuple can fail.
     def gstorm_undo(tuple)
       @gstorm_effects.undo
-      @gstorm_cache.forget(@gstorm_states)
-      @gstorm_blocked&.store(@gstorm_states.json, tuple.gstorm_wire_id)
+      @gstorm_cache.forget(@gstorm_slots)
+      @gstorm_blocked&.store(KeySlots.json(@gstorm_slots), tuple.gstorm_wire_id)
       tuple.gstorm_settled = false
     end
 
-    # The states of the current key. Without a task, as in a unit test, the object has one value of each state.
-    def gstorm_states
-      states = @gstorm_states
-      return states if states && Thread.current == @gstorm_thread
+    # The slots of the current key. Without a task, as in a unit test, the object has one value of each state.
+    def gstorm_slots
+      slots = @gstorm_slots
+      return slots if slots && Thread.current == @gstorm_thread
       raise StateError, "state can only be used in on_receive and on_timer, and in the thread that calls them: only there it has a key" if @gstorm_thread
 
-      @gstorm_states ||= KeyStates.new(self.class.states, nil, nil, "")
+      @gstorm_slots ||= KeySlots.make(nil, 0, StateSlots.size(self.class.states.size))
     end
   end
 end

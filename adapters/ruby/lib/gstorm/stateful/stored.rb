@@ -15,13 +15,6 @@ module Gstorm
     # there is a text. open: whether the handler uses value. removed: whether that handler has removed it. changed: whether its text is new.
     Box = Struct.new(:data, :text, :value, :open, :removed, :changed)
 
-    # The beginning of a change, see Effects#put. No two are equal, because a message needs all edits of a collection.
-    class Head
-      def initialize(text) = @text = text
-      def to_s = @text
-      def start_with?(prefix) = @text.start_with?(prefix)
-    end
-
     # Methods that Enumerable has, and that need not read all entries.
     LAZY = %i[any? all? none? take take_while find_index].freeze
 
@@ -80,15 +73,15 @@ module Gstorm
       self
     end
 
-    # Called after a handler that has succeeded. Returns its change as in KeyStates#changes, or nil. Raises a StateError.
-    def gstorm_change(head)
+    # Called after a handler that has succeeded. Returns its edits as JSON text, or nil if there are none. Raises a StateError.
+    def gstorm_edits
       @boxes.each { |box| close(box) }.clear
       edits = @log.filter_map(&:call)
       @log = nil
       return if edits.empty?
 
       @expires = Time.now.to_f + @state.ttl - 0.002 if @state.ttl # not after the host, which counts whole milliseconds
-      [Head.new(head), "[#{"[]," if @began_empty}#{edits.join(",")}]"]
+      "[#{"[]," if @began_empty}#{edits.join(",")}]"
     end
 
     private

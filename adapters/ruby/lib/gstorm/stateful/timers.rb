@@ -34,8 +34,8 @@ module Gstorm
       after = Duration.in_seconds(after, "after")
       raise ArgumentError, "after: takes seconds, or nil to delete the timer, and not #{after.inspect}" unless after.nil? || after.is_a?(Numeric) && after >= 0
 
-      states = gstorm_states
-      return @gstorm_effects.timer(name.to_s, states.json, after && (after * 1000).round) if @gstorm_effects
+      slots = gstorm_slots
+      return @gstorm_effects.timer(name.to_s, KeySlots.json(slots), after && (after * 1000).round) if @gstorm_effects
 
       after ? timers[name.to_sym] = after : timers.delete(name.to_sym)
     end

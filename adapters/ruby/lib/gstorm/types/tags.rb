@@ -29,8 +29,8 @@ module Gstorm
       # Returns a value with tagged objects for its decimals, times and dates.
       def write(value) = Nested.map(value) { |part| tag(part) || part }
 
-      # Returns the JSON text of a decimal's tag, or nil for any other value. It is much faster than write, and money is the usual state.
-      def decimal_text(value) = (%({"__decimal":"#{value.to_s("F")}"}) if WireValues.decimal?(value))
+      # Returns the tag of a decimal, or nil for any other value. It is much faster than write, and money is the usual state.
+      def of_decimal(value) = ({ "__decimal" => value.to_s("F") } if WireValues.decimal?(value))
 
       # Like write, only for decimals.
       def write_decimals(value) = Nested.map(value) { |part| class_name(part) == "BigDecimal" && tag(part) || part }

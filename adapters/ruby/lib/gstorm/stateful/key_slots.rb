@@ -1,0 +1,55 @@
+# frozen_string_literal: true
+
+require "json"
+require "gstorm/protocol/wire_values"
+
+module Gstorm
+  # All that a process knows of the states of one key is in one plain Array, its slots: each further object would cost a miss of the CPU's
+  # cache for each tuple. The slots below come first, and then those of each state: see StateSlots.
+  module KeySlots
+    # See StateCache#id.
+    ID = 0
+
+    # The key as a record has it: see spec/protocol.md.
+    RECORD_KEY = 1
+
+    # Plus the number of a state, it identifies a value among those of all keys.
+    NUMBER = 2
+
+    # Whether a handler that may have changed the values has failed.
+    FORGOTTEN = 3
+
+    # When the first of the values expires, by the monotonic clock; nil: never.
+    EXPIRES = 4
+
+    JSON_TEXT = 5
+    private_constant :JSON_TEXT
+
+    # The number of these slots.
+    WIDTH = 6
+
+    # The id of a key that has several fields or none. It equals no value of a single field.
+    Several = Struct.new(:key)
+
+    module_function
+
+    # Returns the slots of a key without values. size: how many there are in all.
+    def make(id, number, size)
+      id = "#{id}".freeze if String === id # the tuple has the same object
+      slots = Array.new(size)
+      slots[ID] = id
+      slots[RECORD_KEY] = Array === id ? [id] : key(slots)
+      slots[NUMBER] = number
+      slots
+    end
+
+    # See Stateful#key.
+    def key(slots) = Several === slots[ID] ? slots[ID].key : slots[ID]
+
+    # Returns the Array of the values that are the key, as JSON text.
+    def json(slots)
+      id = slots[ID]
+      slots[JSON_TEXT] ||= WireValues.bare_text?(id) ? "[\"#{id}\"]" : JSON.generate(Several === id ? id.key : [id])
+    end
+  end
+end
