@@ -5,6 +5,9 @@ package multilang
 // maxRecordValues limits the values in the records and shapes of one frame, as maxBatchParts limits the puts.
 const maxRecordValues = 1 << 20
 
+// The keys and values of records are written to memory of spareBytes, until less than usualRecord is left.
+const spareBytes, usualRecord = 16 << 10, 256
+
 // span is a range of batch.values.
 type span struct{ from, to int }
 
@@ -79,7 +82,10 @@ func (b *batch) record(s *scanner) bool {
 // record sets m to the put that a record stands for. values begin with its key.
 func (d *decoder) record(m *Message, shape span, values []part) {
 	name, members := d.batch.values[shape.from], d.batch.values[shape.from+1:shape.to]
-	text := d.composed[:0]
+	if cap(d.spare) < usualRecord {
+		d.spare = make([]byte, 0, spareBytes)
+	}
+	text := d.spare
 	if key := values[0]; key.begins('[') {
 		text = appendPart(text, m, key, "key")
 	} else {
@@ -96,7 +102,7 @@ func (d *decoder) record(m *Message, shape span, values []part) {
 		text = append(text, '}')
 		m.Tuple = text[keyEnd:len(text):len(text)]
 	}
-	m.Name, m.ID, d.composed = d.name(name), text[:keyEnd:keyEnd], text
+	m.Name, m.ID, d.spare = d.name(name), text[:keyEnd:keyEnd], text[len(text):]
 }
 
 // appendPart appends what rawPart returns, or null.

@@ -88,7 +88,7 @@ func (p part) begins(c byte) bool { return len(p.text) > 0 && p.text[0] == c }
 // decoder parses messages. It reuses its memory for the next message.
 type decoder struct {
 	lastState string // the name in the last plain put
-	composed  []byte // the key and value of the last record
+	spare     []byte // empty; no message has a part of its memory
 
 	scan  scanner
 	parts [numKeys]part

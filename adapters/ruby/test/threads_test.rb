@@ -1,7 +1,6 @@
 # frozen_string_literal: true
 
 require "test_helper"
-require "support/states"
 
 # Bolts whose handlers run in threads, and batching bolts with state.
 class ThreadsTest < Minitest::Test
@@ -57,7 +56,7 @@ class ThreadsTest < Minitest::Test
 
   # Returns the acked tuples, and checks that the emits are anchored to these.
   def apply(batch)
-    States.without_records(batch)["puts"]&.each { |state, (key), value| (@values[key] ||= {})[state] = value }
+    batch["puts"]&.each { |state, (key), value| (@values[key] ||= {})[state] = value }
     acks = batch.fetch("acks", []).flat_map { |ids| Range.new(*Array(ids).minmax).to_a }
     assert_empty emits(batch).map(&:first).flatten - acks
     acks
@@ -137,7 +136,7 @@ class ThreadsTest < Minitest::Test
       assert_equal [[[["ann", 13]], [2, 4]], { "ann" => { "total" => 13 } }], [answers(1, 2, 3, 4), @values]
       give(5, ["ann", 4])
       assert_predicate @host.finish, :success?
-      assert_equal [["total", ["ann"], 17]], States.without_records(@host.messages.last)["puts"]
+      assert_equal [["total", ["ann"], 17]], @host.messages.last["puts"]
     end
   end
 

@@ -17,6 +17,9 @@ module Gstorm
     LIMIT = 32 * 1024
     MAX_DELAY = 0.002
 
+    # Replaces MAX_DELAY while quick handlers have a backlog. Then each write would cost as much as several of them.
+    BACKLOG_DELAY = 0.008
+
     # How many tuples @effects keeps before they are added to the next message, unless it is written earlier. Of the changes that are added
     # together only the last one of each value is sent.
     MANY = 1000
@@ -139,9 +142,10 @@ module Gstorm
     end
 
     # Writes the collected messages if they are older than MAX_DELAY or longer than LIMIT. For the handlers' thread.
-    def flush_old(now)
+    # quick: whether the last handlers were.
+    def flush_old(now, quick: false)
       since = @since
-      return flush if since && now - since >= MAX_DELAY
+      return flush if since && now - since >= (quick && @busy ? BACKLOG_DELAY : MAX_DELAY)
       return if @answered == @acked && @texts.empty? && !@effects&.any?
 
       @since ||= now

@@ -40,8 +40,8 @@ module Gstorm
 
     # The maximum number of handlers between two readings of the clock, and the seconds in which they have to finish for
     # it.
-    MAX_PACE = 16
-    QUICK_SECS = 0.0005
+    MAX_PACE = 64
+    QUICK_SECS = 0.001
 
     def initialize(input, output)
       @outbox = Outbox.new(output)
@@ -85,7 +85,7 @@ module Gstorm
     def handling
       @busy_since = clock
       @inbox.handling
-      @outbox.flush_old(@busy_since)
+      @outbox.flush_old(@busy_since, quick: @pace > 1)
     end
 
     # Replaces handling for many handlers in a row. Returns how many of them may run before the next call. That is one
@@ -93,7 +93,10 @@ module Gstorm
     def pace
       before = @busy_since
       handling
-      @pace = before && @busy_since - before < QUICK_SECS ? [@pace * 2, MAX_PACE].min : 1
+      return @pace = 1 unless before
+
+      elapsed = @busy_since - before
+      @pace = elapsed < QUICK_SECS ? [@pace * 2, MAX_PACE].min : (@pace * QUICK_SECS / elapsed).ceil
     end
 
     # When the running handler was called, or nil if none is running.

@@ -15,7 +15,9 @@ module Gstorm
     attr_writer :slots
 
     # states: see Stateful::Declarations#states. typed: the places of the default stream's fields that have a type.
-    def initialize(outbox, states, typed)
+    # records: whether the host takes them.
+    def initialize(outbox, states, typed, records:)
+      @sends_records = records
       @states = states.map(&:slots)
       @only_state = (@states[0] if @states.one?)
       @outbox = outbox
@@ -121,7 +123,7 @@ module Gstorm
 
     private
 
-    # Returns the elements of @texts as JSON texts. Mostly one call encodes them all.
+    # Returns JSON texts for a list that has such texts and Arrays. Mostly one call encodes them all.
     def encoded(texts)
       return texts if texts.all?(String)
       return texts.map { |text| text.is_a?(String) ? text : WireValues::PLAIN.generate(text) } unless texts.all?(Array)
@@ -157,7 +159,17 @@ module Gstorm
         batch.put(",#{records.grep(String).join(",")}")
         records = records.grep(Array)
       end
-      batch.put(",#{WireValues::PLAIN.generate(records)[1...-1]}", @states.flat_map(&:shapes)) unless records.empty?
+      put_records(batch, records) unless records.empty?
+    end
+
+    def put_records(batch, records)
+      shapes = @states.flat_map(&:shapes)
+      return batch.put(",#{encoded(records)[0]}", shapes) if @sends_records
+
+      records.each do |number, key, *values|
+        name, *members = shapes[number]
+        batch.put(",#{JSON.generate([name, key.is_a?(Array) ? key : [key], members.empty? ? values[0] : members.zip(values).to_h])}")
+      end
     end
 
     # Moves @timers to the changes of the tuple.

@@ -39,7 +39,7 @@ module Gstorm
     end
 
     # Whether two equal results of scalar have the same text, which 1 and 1.0 have not, nor 0.0 and -0.0.
-    def self.same?(value, other) = value.equal?(other) || value.eql?(other) && !value.eql?(0.0)
+    def self.same?(value, other) = value.equal?(other) || value.eql?(other) && !(Float === value && value.zero?)
 
     # The names of the members.
     attr_reader :keys

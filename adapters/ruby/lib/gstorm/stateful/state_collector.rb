@@ -16,7 +16,7 @@ module Gstorm
       super(session, context)
       @names = (@default.fields.map(&:to_sym) if @default.fields.size > 1)
       @cache = StateCache.new(session, context, states)
-      @emitter = @outbox = @effects = Effects.new(@outbox, states, @default.types.typed_places)
+      @emitter = @outbox = @effects = Effects.new(@outbox, states, @default.types.typed_places, records: session.feature?("records"))
     end
 
     # Whether the host wants the tuples back that follow a failed one of their key.
