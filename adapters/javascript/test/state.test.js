@@ -139,6 +139,19 @@ test('keys that were not used between two evictions are asked for again', async 
   assert.deepEqual(host.values, { '["rare"]': { n: 2 }, '["often"]': { n: 3 } });
 });
 
+test('an empty host is asked again only after a key was dropped', async (t) => {
+  const host = await StateHost.start(t, boltSource(TOTAL));
+  host.reportsEmpty = true;
+  await host.handle(['rare']);
+  for (let i = 0; i < 2; i++) {
+    await host.handle(['often']);
+    host.write({ command: 'evict' });
+  }
+  await host.handle(['rare']);
+  assert.deepEqual(host.asked, [[['rare']], [['rare']]]);
+  assert.deepEqual(host.values, { '["rare"]': { n: 2 }, '["often"]': { n: 2 } });
+});
+
 test('a value with ttl ends in the process, too', async (t) => {
   const host = await StateHost.start(
     t,

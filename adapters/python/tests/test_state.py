@@ -14,6 +14,8 @@ OFFER = {"v": 1, "features": [*BATCHES["features"], "state"]}
 class Keeper:
     """A task, and the values of its states by name and key. It gives failed tuples to the task again."""
 
+    reports_empty = False
+
     def __init__(self, sources, body, head="", fields=("user", "item"), keys=("user",), values=None, base="Bolt", **options):
         source = (f"{textwrap.dedent(head)}\nfrom gostorm import {base}, State, Topology\nclass B({base}):\n    outputs = ['x']\n"
                   f"{textwrap.indent(textwrap.dedent(body), '    ')}\nclass T(Topology):\n    b = B.spec(inputs=['source'])\n")
@@ -48,7 +50,7 @@ class Keeper:
 
     def answer(self, message):
         self.asked.append(message["keys"])
-        self.host.write({"command": "values", "values": [
+        self.host.write({"command": "values", "empty": self.reports_empty and not self.values, "values": [
             {name: value for (name, key), value in self.values.items() if key == json.dumps(asked)} for asked in message["keys"]]})
 
     def apply(self, message):
@@ -307,6 +309,15 @@ def test_the_cache_has_a_limit(sources):
             keeper.give(["often", ""])
     assert len(keeper.asked) == 25
     assert keeper.values == {("n", '["often"]'): 24, **{("n", f'["u{user}"]'): 3 for user in range(8)}}
+
+
+def test_an_empty_host_is_asked_again_only_after_a_key_was_dropped(sources):
+    keeper = Keeper(sources, COUNT, conf={"gstorm.state.cache": 2})
+    keeper.reports_empty = True
+    for user in "abca":
+        keeper.give([user, ""])
+    assert keeper.asked == [[["a"]], [["a"]]]
+    assert keeper.values == {("n", '["a"]'): 2, ("n", '["b"]'): 1, ("n", '["c"]'): 1}
 
 
 def test_keys_that_were_not_used_between_two_evictions_are_asked_for_again(sources):

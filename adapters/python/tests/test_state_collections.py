@@ -15,6 +15,7 @@ from typing import Optional
 
 import pytest
 from gostorm import Bolt, ListState, MapState, SetState, State, StateError
+from gostorm.stateful.host_values import HostValues
 from gostorm.stateful.state_table import StateTable, changes_of
 from test_state import Keeper
 
@@ -33,7 +34,8 @@ class Key:
     def restart(self):
         sent = list(self.stored.items()) if self.stored and self.state.collection == "map" else self.stored
         values = {} if sent is None else {"s": copy.deepcopy(sent), **self.more}
-        [self.bolt._gostorm_entry] = StateTable([self.state], 1, lambda _: [values], SimpleNamespace(evictions=0)).entries(["k"])
+        host = HostValues(lambda _: {"values": [values]})
+        [self.bolt._gostorm_entry] = StateTable([self.state], 1, host, SimpleNamespace(evictions=0)).entries(["k"])
 
     def fail(self):
         self.bolt._gostorm_entry[0].restore()

@@ -15,6 +15,10 @@ const wordBatch = require('./word_batch');
  * position.
  * @typedef {{ command: string, id: string, n?: number, acks?: string[], fails?: string[], position?: unknown }} Command
  */
+/**
+ * The answer to a question for the states of keys: an object for each, with the states that have a value. empty: no key at all has one.
+ * @typedef {{ values: Record<string, unknown>[], empty?: boolean }} StoredValues
+ */
 /** @typedef {Batch | Block | TupleMessage | Command} Message */
 /**
  * @typedef {object} Receiver
@@ -24,7 +28,7 @@ const wordBatch = require('./word_batch');
  * @property {() => void} evict the host wants the cached keys evicted that were not used lately
  * @property {(seconds: number) => void} profile the host wants samples for so long
  * @property {(ids: number[]) => void} taskIds the answer to an emit
- * @property {(values: Record<string, unknown>[]) => void} values the answer to a question for the values of keys
+ * @property {(answer: StoredValues) => void} values the answer to a question for the values of keys
  * @property {(error: Error) => void} unreadable
  * @property {() => void} end there is no more input
  */
@@ -99,7 +103,7 @@ class Inbox {
     else if (message.command === 'level') this.#receiver.level(message.level);
     else if (message.command === 'profile') this.#receiver.profile(message.seconds);
     else if (message.command === 'evict') this.#evicts = true;
-    else if (message.command === 'values') this.#receiver.values(message.values);
+    else if (message.command === 'values') this.#receiver.values(message);
     else if (Array.isArray(message.batch)) messages.push(new Batch(message));
     else if (Array.isArray(message.block)) messages.push(new Block(message));
     else messages.push(message);

@@ -10,7 +10,7 @@ const { Outbox } = require('./outbox');
 
 /** @import { Head, Put } from './batch_frame' */
 /** @import { HeldEmit } from '../runtime/held_emits' */
-/** @import { Message } from './inbox' */
+/** @import { Message, StoredValues } from './inbox' */
 
 /**
  * The context that the host sends in the handshake. Older hosts leave out parts of it.
@@ -59,7 +59,7 @@ class Session {
   #batches = false;
   /** @type {((ids: number[]) => void)[]} */
   #awaitingIds = []; // in the order of the emits
-  /** @type {((values: Record<string, unknown>[]) => void)[]} */
+  /** @type {((answer: StoredValues) => void)[]} */
   #awaitingValues = []; // in the order of the questions
   /** @type {Map<number, number>} */
   #handlers = new Map(); // the start time of each asynchronous handler, by a number of its own
@@ -120,7 +120,7 @@ class Session {
         evict: () => this.onEvict(),
         profile: (seconds) => this.#sample(seconds),
         taskIds: (ids) => this.#takeAnswer(this.#awaitingIds, ids),
-        values: (values) => this.#takeAnswer(this.#awaitingValues, values),
+        values: (answer) => this.#takeAnswer(this.#awaitingValues, answer),
         unreadable: (error) => this.log(LEVELS.error, `the host sent invalid JSON: ${error.message.slice(0, 200)}`),
         end: () => this.#receiver?.end(),
       });
@@ -256,9 +256,9 @@ class Session {
   }
 
   /**
-   * Asks the host for the states of keys. Resolves to an object for each, with the states that have a value.
+   * Asks the host for the states of keys.
    * @param {string[]} keys as JSON texts
-   * @returns {Promise<Record<string, unknown>[]>}
+   * @returns {Promise<StoredValues>}
    */
   valuesOf(keys) {
     return new Promise((resolve) => {

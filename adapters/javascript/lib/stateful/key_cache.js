@@ -43,6 +43,8 @@ class KeyCache {
   #next = 0;
   /** @type {Set<string>} */
   #forgotten = new Set(); // keys as JSON texts
+  #hostWasEmpty = false; // without a dropped key, the host then has none that is not here
+  #hasDropped = false;
 
   /**
    * @param {Session} session
@@ -56,6 +58,7 @@ class KeyCache {
     this.#keys = new TupleKeys(session.context);
     this.#limit = session.config[LIMIT_KEY] ?? LIMIT;
     session.onEvict = () => {
+      this.#hasDropped ||= this.#older.size > 0;
       this.#older = this.#entries;
       this.#entries = new Map();
     };
@@ -75,7 +78,10 @@ class KeyCache {
     const isTimer = source.stream === TIMER_STREAM; // the values are a name and a key
     this.#ahead = rows.map((values) => this.#find(isTimer ? /** @type {unknown[]} */ (values[1]) : values, source, missing));
     this.#trim();
-    return missing.length > 0 ? this.#ask(missing) : undefined;
+    const hostHasNone = this.#hostWasEmpty && !this.#hasDropped;
+    if (missing.length > 0 && !hostHasNone) return this.#ask(missing);
+    for (const entry of missing) this.#fill(entry, {});
+    return undefined;
   }
 
   /**
@@ -83,6 +89,7 @@ class KeyCache {
    * @param {string} key as JSON text
    */
   forget(key) {
+    this.#hasDropped = true;
     this.#forgotten.add(key);
   }
 
@@ -130,6 +137,7 @@ class KeyCache {
     for (const entries of [this.#older, this.#entries]) {
       for (const id of entries.keys()) {
         if (this.#entries.size + this.#older.size <= this.#limit) return;
+        this.#hasDropped = true;
         entries.delete(id);
       }
     }
@@ -137,13 +145,19 @@ class KeyCache {
 
   /** @param {Entry[]} entries */
   async #ask(entries) {
-    const found = await this.#session.valuesOf(entries.map(({ key }) => key));
-    entries.forEach((entry, i) => {
-      const values = found[i];
-      entry.slots = this.#states.map((state) => {
-        if (state.collection) return new CollectionSlot(state, entry, values);
-        return new Slot(state, entry, Object.hasOwn(values, state.name) ? values[state.name] : undefined);
-      });
+    const { values, empty = false } = await this.#session.valuesOf(entries.map(({ key }) => key));
+    this.#hostWasEmpty = empty;
+    entries.forEach((entry, i) => this.#fill(entry, values[i]));
+  }
+
+  /**
+   * @param {Entry} entry
+   * @param {Record<string, unknown>} values that the host has, by the name of their state
+   */
+  #fill(entry, values) {
+    entry.slots = this.#states.map((state) => {
+      if (state.collection) return new CollectionSlot(state, entry, values);
+      return new Slot(state, entry, Object.hasOwn(values, state.name) ? values[state.name] : undefined);
     });
   }
 }

@@ -11,6 +11,8 @@ class StateHost extends Host {
   asked = [];
   /** The messages of all errors, without their places. */
   errors = [];
+  /** Whether its answers say that there are no values at all. */
+  reportsEmpty = false;
   #first = 1;
 
   /**
@@ -80,7 +82,8 @@ class StateHost extends Host {
 
   #answer(keys) {
     this.asked.push(keys);
-    this.write({ command: 'values', values: keys.map((key) => this.values[JSON.stringify(key)] ?? {}) });
+    const empty = this.reportsEmpty && Object.keys(this.values).length === 0;
+    this.write({ command: 'values', empty, values: keys.map((key) => this.values[JSON.stringify(key)] ?? {}) });
   }
 }
 

@@ -43,8 +43,9 @@ class PersistentTask(StateTask):
         super().open()
         self._batch: Callable[[list[Any], Sequence[Key], dict[Key, Any], int, bool], None] | None = None
         self._source: Any = None  # that of the current batch
-        self._fits = self._has_one and not any(step.kind == "flat_map" for step in self.component.gostorm_steps)
-        self._cache = ValueCache(STATE, self._cache_size, self.session.ask_values, self.session.inbox)
+        has_flat_map = any(step.kind == "flat_map" for step in self.component.gostorm_steps)
+        self._fits = self._has_one and not self._is_converted and not has_flat_map
+        self._cache = ValueCache(STATE, self._cache_size, self._host_values, self.session.inbox)
 
     def handle(self, message: dict[str, Any]) -> None:
         """See BoltTask.handle."""

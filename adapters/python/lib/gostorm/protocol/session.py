@@ -173,15 +173,14 @@ class Session:
         self.outbox.flush()
         return self.inbox.ids(answers[0])
 
-    def ask_values(self, keys: Sequence[str]) -> list[dict[str, Any]]:
-        """Returns the values that the host has for keys of states, given as JSON texts: for each key a dict from the name of a
-        state to its value. Raises Hangup if the input ends before."""
+    def ask_values(self, keys: Sequence[str]) -> dict[str, Any]:
+        """Returns the host's answer to a get of keys that are given as JSON texts. Raises Hangup if the input ends before."""
         self.send_text(f'{{"command":"get","keys":[{",".join(keys)}]}}')
         self.outbox.flush()
         text = self.inbox.values()
         if text is None:
             raise Hangup
-        return value_of(text)["values"]  # type: ignore[no-any-return]
+        return value_of(text)  # type: ignore[no-any-return]
 
     def ack(self, wire_id: int | str) -> None:
         """Acks a tuple. wire_id: a number if the tuple came in a batch, else JSON text."""

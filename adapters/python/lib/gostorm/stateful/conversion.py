@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import sys
-from functools import cache
+from functools import cache, partial
 from typing import Any, Callable, NamedTuple, Union, get_args, get_origin, get_type_hints
 
 from gostorm.emit import model_fields
@@ -64,7 +64,7 @@ def _conversion(hint: Any) -> Conversion:
     if hasattr(of, "to_state"):
         return Conversion(lambda value: _checked(value, of, isinstance(value, of)).to_state(), of.from_state)
     if hasattr(of, "__dataclass_fields__"):
-        return Conversion(lambda value: _dump_fields(of, value), lambda data: _load_fields(of, data))
+        return Conversion(partial(_dump_fields, of), partial(_load_fields, of))
     if model_fields(of) is not None:
         return Conversion(lambda value: _dump_model(of, value), lambda data: of.model_validate(data, strict=False))
     if name in _ISO:
@@ -166,11 +166,15 @@ def _fields(cls: Any) -> dict[str, tuple[bool, Conversion]]:
 
 
 def _dump_fields(cls: Any, value: Any) -> dict[str, Any]:
-    _checked(value, cls, type(value) is cls)
+    if type(value) is not cls:
+        _checked(value, cls, False)
     fields = _fields(cls)
     if len(getattr(value, "__dict__", ())) > len(fields):
         _check_attributes(cls, vars(value).keys() - fields.keys())
-    return {name: conversion.dump(getattr(value, name)) for name, (_, conversion) in fields.items()}
+    data = {}
+    for name, (_, conversion) in fields.items():  # faster than a comprehension
+        data[name] = getattr(value, name) if conversion is _SAME else conversion.dump(getattr(value, name))
+    return data
 
 
 def _check_attributes(cls: Any, names: set[str]) -> None:

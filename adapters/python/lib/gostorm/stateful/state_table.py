@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
     from gostorm.protocol.inbox import Inbox
     from gostorm.state import Key, State
+    from gostorm.stateful.host_values import HostValues
 
     Entry = tuple["Held", ...]  # the states of one key, in the order of their declaration
 
@@ -169,13 +170,12 @@ def changes_of(entry: Entry) -> list[tuple[Any, Any]]:
 class StateTable:
     """The entries of the keys that were used last. Others are asked for when a tuple needs them."""
 
-    def __init__(self, states: Sequence[State[Any]], size: int, ask: Callable[[list[str]], list[dict[str, Any]]],
-                 inbox: Inbox) -> None:
-        """size: the number of keys. ask: returns the values of keys that are given as JSON text. inbox: says when to evict."""
+    def __init__(self, states: Sequence[State[Any]], size: int, host: HostValues, inbox: Inbox) -> None:
+        """size: the number of keys. inbox: says when to evict."""
         self._states = states
         self._types = [HeldCollection if state.collection else HeldObject if state.conversion else Held for state in states]
         self._size = size
-        self._ask = ask
+        self._host = host
         self._ends = any(state.ttl is not None for state in states)
         self._entries: OrderedDict[Key, Entry] = OrderedDict()  # those that were used longest ago come first
         self._older: OrderedDict[Key, Entry] = OrderedDict()  # those that were not used since the last eviction
@@ -186,10 +186,12 @@ class StateTable:
         """Removes the entries that were not used since the last eviction, if the host has asked for another one."""
         asked = self._inbox.evictions
         if asked != self._evictions:
+            self._host.has_dropped |= bool(self._older)
             self._evictions, self._older, self._entries = asked, self._entries, OrderedDict()
 
     def clear(self) -> None:
         """Forgets all entries."""
+        self._host.has_dropped |= bool(self._entries or self._older)
         self._entries.clear()
         self._older.clear()
 
@@ -206,10 +208,12 @@ class StateTable:
             for place in missing:
                 found[place] = entries[keys[place]]
             while self._older and len(entries) + len(self._older) > self._size:
+                self._host.has_dropped = True
                 self._older.popitem(last=False)
         if 2 * len(entries) > self._size:  # the order only matters when the cache is nearly full
             deque(map(entries.move_to_end, keys), 0)
         while len(entries) > self._size:
+            self._host.has_dropped = True
             entries.popitem(last=False)
         return found
 
@@ -222,7 +226,7 @@ class StateTable:
             if not keys:
                 return
         texts = [key_text(key) for key in keys]
-        for key, text, values in zip(keys, texts, self._ask(texts)):
+        for key, text, values in zip(keys, texts, self._host.of(texts)):
             self._entries[key] = self._entry(key, text, values)
 
     def _entry(self, key: Key, text: str, values: dict[str, Any]) -> Entry:
@@ -238,6 +242,7 @@ class StateTable:
         now = monotonic()
         for key in set(keys):
             if any(held.until <= now for held in self._entries.get(key, ())):
+                self._host.has_dropped = True
                 del self._entries[key]
 
 

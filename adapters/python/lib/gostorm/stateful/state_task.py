@@ -12,6 +12,7 @@ from gostorm.protocol.whole_frame import WholeFrame
 from gostorm.protocol.wire_values import text_of
 from gostorm.runtime.bolt_task import BoltTask, new_tuple
 from gostorm.state import State
+from gostorm.stateful.host_values import HostValues
 from gostorm.stateful.kept_value import KEPT_AS_TEXT, checked_text
 from gostorm.stateful.state_table import StateTable, changes_of, key_of, keys_of
 from gostorm.stream import DEFAULT
@@ -117,8 +118,10 @@ class StateTask(BoltTask):
         held = list(states.values()) or [State()]  # a bolt that only has timers has a key, too
         size = session.config.get(CACHE_CONFIG)  # a test harness sets 0
         self._cache_size = CACHE_SIZE if size is None else int(size)
-        self._table = StateTable(held, self._cache_size, session.ask_values, session.inbox)
-        self._has_one = len(states) == 1 and not has_timers and held[0].ttl is None and held[0].conversion is None
+        self._host_values = HostValues(session.ask_values)
+        self._table = StateTable(held, self._cache_size, self._host_values, session.inbox)
+        self._has_one = len(states) == 1 and not has_timers and held[0].ttl is None and not held[0].collection
+        self._is_converted = held[0].conversion is not None
         super().open()
         self._decimals = self._decimal_writers()
 
@@ -209,15 +212,16 @@ class StateTask(BoltTask):
         held = entry[0]
         value = held.value
         kind = type(value) if self._has_one else None  # the usual values take much less time without add
-        if kind is int:
+        is_object = self._is_converted and self._has_one and value is not None
+        if kind is int and not is_object:
             held.is_used = held.is_set = False
             if value is held.kept:
                 frame.finished += rows, number, None, None
             else:
                 held.kept = value
                 frame.finished += rows, number, held, value
-        elif kind in KEPT_AS_TEXT and held.is_used:
-            text = checked_text(value, held.path)
+        elif (is_object or kind in KEPT_AS_TEXT) and held.is_used:
+            text = held.state.text(value, held.path) if is_object else checked_text(value, held.path)
             if held.is_set or held.kept != (text,):
                 held.kept = text,
                 frame.finished += rows, number, held, held.kept

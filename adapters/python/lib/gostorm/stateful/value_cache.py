@@ -9,21 +9,22 @@ from gostorm.stateful.state_table import key_text
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Sequence
+    from typing import Any, Sequence
 
     from gostorm.protocol.inbox import Inbox
     from gostorm.state import Key
+    from gostorm.stateful.host_values import HostValues
 
 
 class ValueCache:
     """Has the bare values of one state. Unlike StateTable it need not see what a handler does with them, so a key takes
     a fraction of the memory, and of the processor's cache."""
 
-    def __init__(self, name: str, size: int, ask: Callable[[list[str]], list[dict[str, Any]]], inbox: Inbox) -> None:
+    def __init__(self, name: str, size: int, host: HostValues, inbox: Inbox) -> None:
         """name: that of the state. See StateTable for the others."""
         self._name = name
         self._size = size
-        self._ask = ask
+        self._host = host
         self._inbox = inbox
         self._evictions = 0
         self._recent: dict[Key, Any] = {}
@@ -45,20 +46,27 @@ class ValueCache:
         """Does as StateTable.evict, and keeps the number of keys within the limit."""
         asked = self._inbox.evictions
         if asked != self._evictions or len(self._recent) > self._size:
+            self._host.has_dropped |= bool(self._older)
             self._evictions, self._older, self._recent = asked, self._recent, {}
         while self._older and len(self._older) + len(self._recent) > self._size:
+            self._host.has_dropped = True
             self._older.popitem()
 
     def restore(self, key: Key) -> None:
         """Forgets what a failed call has done to the value of a key."""
         if type(self._recent[key]) not in FIXED:
+            self._host.has_dropped = True
             self._load([key])
 
     def clear(self) -> None:
         """Forgets all values."""
+        self._host.has_dropped |= bool(self._recent or self._older)
         self._recent, self._older = {}, {}
 
     def _load(self, keys: list[Key]) -> None:
-        for key, values in zip(keys, self._ask(list(map(key_text, keys)))):
+        if self._host.has_none:
+            self._recent.update(dict.fromkeys(keys))
+            return
+        for key, values in zip(keys, self._host.of(list(map(key_text, keys)))):
             value = values.get(self._name)
             self._recent[key] = value if type(value) in FIXED else without_tags(value, text_of(value, str))
