@@ -50,20 +50,26 @@ func Key(text string, numbers []string) string {
 // Version returns the key of a row that updates, and a number that rises with its changes. The number is 0 for any other row.
 func Version(text string, signature []string) (key string, number int64) {
 	row := read(text)
-	if len(row) != len(signature)-1+operator.MessageValues {
+	if !isChange(row, signature) {
 		return "", 0
 	}
 	return operator.VersionOf(row)
 }
 
+func isChange(row value.Row, signature []string) bool {
+	return len(row) == len(signature)-1+operator.MessageValues
+}
+
+// split returns the two values of a call or its result, a JSON list. ok is false for any other values, and without a signature.
+func split(values json.RawMessage, signature []string) (first json.RawMessage, text string, ok bool) {
+	ok = len(signature) > 0 && json.Unmarshal(values, &[]any{&first, &text}) == nil
+	return first, text, ok
+}
+
 // IsChange reports whether the values of a call, a JSON list, belong to an insert or update of a table.
 func IsChange(values json.RawMessage, signature []string) bool {
-	var arguments json.RawMessage
-	var row string
-	if len(signature) == 0 || json.Unmarshal(values, &[]any{&arguments, &row}) != nil {
-		return false
-	}
-	return len(read(row)) == len(signature)-1+operator.MessageValues
+	_, text, ok := split(values, signature)
+	return ok && isChange(read(text), signature)
 }
 
 // Columns returns the values that the query reads, by name.
@@ -79,9 +85,8 @@ func Columns(text string, signature []string) map[string]any {
 
 // Readable returns the values of a call or its result, a JSON list, with Columns in place of the row. Others stay as they are.
 func Readable(values json.RawMessage, signature []string) json.RawMessage {
-	var arguments json.RawMessage
-	var row string
-	if len(signature) == 0 || json.Unmarshal(values, &[]any{&arguments, &row}) != nil {
+	arguments, row, ok := split(values, signature)
+	if !ok {
 		return values
 	}
 	text, err := json.Marshal([]any{arguments, Columns(row, signature)})

@@ -19,6 +19,10 @@ type Windows struct {
 	revised *Group // that aggregates the windows, if it is Revisable
 	last    pane
 	windows []value.Row // of last
+	recent  struct {    // see paneAt
+		pane     pane
+		from, to int64
+	}
 }
 
 // pane stands for the times that are in the same windows, by the ends of the first and the last one.
@@ -26,7 +30,19 @@ type pane struct{ first, last int64 }
 
 func (w *Windows) paneOf(row value.Row) pane { return w.paneAt(timeAt(row, w.Time)) }
 
+// paneAt returns the pane of a time. Most rows are in that of the row before, which saves two divisions.
 func (w *Windows) paneAt(at int64) pane {
+	if at < w.recent.from || at >= w.recent.to {
+		w.recent.pane, w.recent.from, w.recent.to = w.computePane(at), 0, 0
+		if w.Size%w.Step == 0 { // otherwise a step has two panes
+			w.recent.from = value.Floor(at-w.Offset, w.Step) + w.Offset
+			w.recent.to = w.recent.from + w.Step
+		}
+	}
+	return w.recent.pane
+}
+
+func (w *Windows) computePane(at int64) pane {
 	at -= w.Offset
 	if w.Cumulative {
 		return pane{value.Floor(at, w.Step) + w.Step + w.Offset, value.Floor(at, w.Size) + w.Size + w.Offset}

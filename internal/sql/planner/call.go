@@ -163,14 +163,12 @@ func (p *passedRows) encode(row value.Row) any {
 // decode fills a row from the result and the string of a call.
 func (p *passedRows) decode(row, answer value.Row) {
 	text, _ := answer[1].(string)
-	stored := p.context.Values.Bytes(base64.StdEncoding.DecodedLen(len(text)))
-	size, err := base64.StdEncoding.Decode(stored, box.Bytes(text))
-	stored = stored[:size]
+	stored, isValid := base64text.Decode(p.context.Values.Bytes(base64text.Room(len(text))), text)
 	if p.context.KeepsValues {
 		stored = slices.Clone(stored) // a value must not keep other rows alive
 	}
 	view := value.ViewOf(box.View(stored))
-	if err != nil || size == 0 || view.Row() != p.width+p.more {
+	if !isValid || len(stored) == 0 || view.Row() != p.width+p.more {
 		value.Fail("the row that was passed along with a call of %s has not come back: if the query's columns have changed since the call, rebuild the query", p.function.Name.Text)
 	}
 	view.Values(row[:p.width], &p.context.Values)
@@ -199,10 +197,8 @@ func (in Input) Passed(text string) (map[string]any, error) {
 func (p *passedRows) imported(result any) any {
 	switch given := result.(type) {
 	case json.Number:
-		if digits := string(given); !slices.Contains(box.Bytes(digits), '.') {
-			if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
-				return box.ScratchInt(&p.context.Values, n)
-			}
+		if n, isInteger := value.ShortInteger(string(given)); isInteger {
+			return box.ScratchInt(&p.context.Values, n)
 		}
 	case string:
 		if !p.context.KeepsValues {

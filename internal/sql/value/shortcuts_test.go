@@ -2,6 +2,7 @@ package value
 
 import (
 	"bytes"
+	"encoding/binary"
 	"reflect"
 	"strconv"
 	"strings"
@@ -71,6 +72,19 @@ func TestShortIntegersAreThoseOfStrconv(t *testing.T) {
 		want, err := strconv.ParseInt(text, 10, 64)
 		if got, ok := ShortInteger(text); ok != (err == nil && len(strings.TrimPrefix(text, "-")) <= 18) || ok && got != want {
 			t.Fatalf("%q is %d, %v", text, got, ok)
+		}
+	})
+}
+
+func TestVarintsAreThoseOfEncodingBinary(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		n := rapid.Int64().Draw(t, "n") >> rapid.IntRange(0, 16).Draw(t, "shift")
+		text := appendVarint(nil, n)
+		if want := binary.AppendVarint(nil, n); !bytes.Equal(text, want) {
+			t.Fatalf("%d is %x, not %x", n, text, want)
+		}
+		if got, size := varint(append(text, rapid.SliceOf(rapid.Byte()).Draw(t, "rest")...)); got != n || size != len(text) {
+			t.Fatalf("%x is %d with %d bytes", text, got, size)
 		}
 	})
 }

@@ -22,7 +22,7 @@ func Append(dst []byte, v any) []byte {
 	case string:
 		return appendText(append(dst, byte(Text)), v)
 	case Timestamp:
-		return binary.AppendVarint(append(dst, byte(TimestampKind)), int64(v))
+		return appendVarint(append(dst, byte(TimestampKind)), int64(v))
 	case []any:
 		return AppendRow(dst, v)
 	case *Tally:
@@ -70,6 +70,8 @@ func AppendRow(dst []byte, row Row) []byte {
 			dst = AppendInteger(dst, v)
 		case string:
 			dst = appendText(append(dst, byte(Text)), v)
+		case Timestamp:
+			dst = appendVarint(append(dst, byte(TimestampKind)), int64(v))
 		default:
 			dst = Append(dst, element)
 		}
@@ -117,7 +119,7 @@ func (r *reader) int() int64 {
 		r.rest = r.rest[1:]
 		return n>>1 ^ -(n & 1)
 	}
-	n, size := binary.Varint(box.Bytes(r.rest))
+	n, size := varint(box.Bytes(r.rest))
 	r.check(size > 0)
 	r.rest = r.rest[size:]
 	return n

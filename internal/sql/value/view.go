@@ -1,7 +1,6 @@
 package value
 
 import (
-	"encoding/binary"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/value/box"
@@ -47,7 +46,7 @@ func (v *View) Values(row Row, s *box.Scratch) {
 			rest = v.r.rest
 			continue
 		}
-		n, size := binary.Varint(box.Bytes(rest[1:]))
+		n, size := varint(box.Bytes(rest[1:]))
 		v.r.check(size > 0)
 		rest = rest[1+size:]
 		switch kind {

@@ -1,16 +1,16 @@
-// Package base64text writes bytes as JSON strings in base64, as encoding/json does. Checkpoints do so for each row, so the
+// Package base64text writes bytes as JSON strings in base64, as encoding/json does, and reads them. Checkpoints do so for each row, so the
 // encoder is made for short contents: encoding/base64 takes twice as long, and a call of the AVX2 code of segmentio/asm took 130 ns for any length.
 package base64text
 
 import (
-	"encoding/base64"
 	"encoding/binary"
 	"slices"
 )
 
+const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
+
 // pairs has the two characters of each 12 bits, the first in the low byte.
 var pairs = func() (table [1 << 12]uint16) {
-	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 	for i := range table {
 		table[i] = uint16(alphabet[i>>6]) | uint16(alphabet[i&63])<<8
 	}
@@ -33,11 +33,67 @@ func Append(dst, content []byte) []byte {
 		binary.LittleEndian.PutUint64(text[8:], six(binary.BigEndian.Uint64(content[6:])))
 		content, text = content[12:], text[16:]
 	}
-	base64.StdEncoding.Encode(text, content)
+	for ; len(content) >= 3 && len(text) >= 4; content, text = content[3:], text[4:] {
+		binary.LittleEndian.PutUint32(text, three(content[0], content[1], content[2]))
+	}
+	switch len(content) {
+	case 1:
+		binary.LittleEndian.PutUint32(text, three(content[0], 0, 0))
+		text[2], text[3] = '=', '='
+	case 2:
+		binary.LittleEndian.PutUint32(text, three(content[0], content[1], 0))
+		text[3] = '='
+	}
 	return dst
+}
+
+// three returns the four characters of three bytes.
+func three(a, b, c byte) uint32 {
+	return uint32(pairs[uint(a)<<4|uint(b)>>4]) | uint32(pairs[uint(b&15)<<8|uint(c)])<<16
 }
 
 // six returns the eight characters of the six high bytes of a word.
 func six(w uint64) uint64 {
 	return uint64(pairs[w>>52]) | uint64(pairs[w>>40&0xfff])<<16 | uint64(pairs[w>>28&0xfff])<<32 | uint64(pairs[w>>16&0xfff])<<48
+}
+
+// sextets has the six bits of each character at each of the four places of a group, and invalid for other bytes.
+var sextets = func() (table [4][256]uint32) {
+	for place := range table {
+		for c := range table[place] {
+			table[place][c] = invalid
+		}
+		for i, c := range []byte(alphabet) {
+			table[place][c] = uint32(i) << (26 - 6*place)
+		}
+	}
+	return table
+}()
+
+// invalid is a bit that no group has.
+const invalid = 1
+
+// Room returns how much memory Decode needs for a text of a length.
+func Room(length int) int { return length/4*3 + 1 }
+
+// Decode decodes padded base64 without quotes and line breaks into memory with its Room, and reports whether it is valid.
+func Decode(memory []byte, text string) (content []byte, ok bool) {
+	if len(text)%4 != 0 {
+		return nil, false
+	}
+	size, padding := len(text)/4*3, 0
+	var all uint32
+	for to := memory; len(text) >= 4; text, to = text[4:], to[3:] {
+		third, fourth := text[2], text[3]
+		if len(text) == 4 && fourth == '=' {
+			fourth, padding = 'A', 1
+			if third == '=' {
+				third, padding = 'A', 2
+			}
+		}
+		group := sextets[0][text[0]] | sextets[1][text[1]] | sextets[2][third] | sextets[3][fourth]
+		binary.BigEndian.PutUint32(to, group)
+		all |= group
+	}
+	return memory[:size-padding], all&invalid == 0
 }

@@ -1,6 +1,7 @@
 package base64text_test
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"math/rand/v2"
 	"testing"
@@ -18,6 +19,22 @@ func TestStringsAreThoseOfEncodingJSON(t *testing.T) {
 		want, _ := json.Marshal(content[:n])
 		if string(got[1:]) != string(want) || string(block[len(got):]) != string(make([]byte, 64)) {
 			t.Fatalf("%d bytes give %q, not %q", n, block, want)
+		}
+	}
+}
+
+func TestDecodeAgreesWithEncodingBase64(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 20000 {
+		text := make([]byte, random.IntN(13))
+		for i := range text {
+			const characters = "AZaz09+/AZaz09+/==*"
+			text[i] = characters[random.IntN(len(characters))]
+		}
+		want, err := base64.StdEncoding.DecodeString(string(text))
+		got, ok := base64text.Decode(make([]byte, base64text.Room(len(text))), string(text))
+		if ok != (err == nil) || ok && string(got) != string(want) {
+			t.Fatalf("%s gives %x, %t, and not %x, %v", text, got, ok, want, err)
 		}
 	}
 }
