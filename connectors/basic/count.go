@@ -18,6 +18,8 @@ import (
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -62,9 +64,14 @@ type countBolt struct {
 	keys   keys.Reader // of the fields by, in the order of the keys
 	stored keys.Stored
 	ticks  bool
-	own    bool  // the task has its keys for itself
-	behind bool  // a tick has stopped early
-	result []any // scratch memory
+	own    bool // the task has its keys for itself
+	behind bool // a tick has stopped early
+
+	// scratch memory
+	result []any
+	places []int // of the fields by
+	key    []byte
+	texts  [][]byte
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 
@@ -126,6 +133,50 @@ func (b *countBolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Coll
 		b.emit(g, out)
 	}
 	return err
+}
+
+// MapRows counts rows whose key is known and consists of plain strings.
+func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) (n int) {
+	b.places = b.places[:0]
+	for _, name := range b.by {
+		b.places = append(b.places, source.Fields.Index(name))
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	hasKeyInOrder := slices.Equal(b.by, b.keys.Fields) && !slices.Contains(b.places, -1)
+	if !hasKeyInOrder || b.ticks || b.stored.Rounds() || b.counts.HasSpilled() {
+		return 0
+	}
+	for ; n < most && rows.More(); n++ {
+		rest := *rows
+		item := b.known(rest.Next())
+		if item == nil || !b.probe.Skip(1) {
+			break
+		}
+		item.Value.n++
+		b.counts.Changed(item)
+		results.AddStringsAndInt(b.texts, item.Value.n)
+		*rows = rest
+	}
+	b.probe.In += uint64(n)
+	return n
+}
+
+// known sets texts to the key of a packed row, and returns its count. It returns nil if it has none, or the key is not one of plain strings.
+func (b *countBolt) known(row []byte) *keyed.Item[group] {
+	b.key, b.texts = append(b.key[:0], '['), b.texts[:0]
+	for i, place := range b.places {
+		text, isString := packed.String(row, place)
+		if !isString || jsontext.Plain(text) != len(text) {
+			return nil
+		}
+		if i > 0 {
+			b.key = append(b.key, ',')
+		}
+		b.key, b.texts = append(append(append(b.key, '"'), text...), '"'), append(b.texts, text)
+	}
+	b.key = append(b.key, ']')
+	return b.counts.Get(box.View(b.key))
 }
 
 func (b *countBolt) count(key string, t *gstorm.Tuple) (_ *group, err error) {

@@ -117,6 +117,30 @@ func (c *Cursor) TakePart() {
 	c.Left = 0
 }
 
+// PackedRows returns the tuples of the current part that were not handed over yet, if they are packed rows; otherwise no rows.
+func (c *Cursor) PackedRows() (*gstorm.Source, packed.Rows) {
+	if c.rows.JSON || c.Left == 0 {
+		return c.source, packed.Rows{}
+	}
+	return c.source, c.rows
+}
+
+// TakeRows counts the first n rows of PackedRows as handed over, and appends their stamps to a list. rest are the rows behind them.
+func (c *Cursor) TakeRows(n int, rest packed.Rows, stamps []acker.Stamp) []acker.Stamp {
+	if c.stamps != nil {
+		stamps = append(stamps, c.stamps[c.Tuples-c.Left:][:n]...)
+	} else {
+		for range n {
+			stamps = append(stamps, c.Lineage.Stamp())
+		}
+	}
+	c.rows = rest
+	c.Input.newExecuted += uint64(n)
+	c.Left -= n
+	c.Handed += n
+	return stamps
+}
+
 // Stamped reports whether each call of Next changes the stamp of Lineage, up to the next part.
 func (c *Cursor) Stamped() bool { return c.stamps != nil }
 

@@ -57,10 +57,14 @@ var blocks = sync.Pool{New: func() any { return &Block{Block: packed.NewBlock(us
 // NewBlock returns an empty block.
 func NewBlock() *Block { return blocks.Get().(*Block) }
 
-// Seal ends the block, and returns the one that so many runs are to have. One that is mostly empty is replaced by a copy, because queues count
-// only the bytes of its rows.
+// manyRows is the number of rows from which on a queue's limit of tuples is enough to bound the unused memory of blocks.
+const manyRows = 200
+
+// Seal ends the block, and returns the one that so many runs are to have. One with few rows that is mostly empty is replaced by a copy, because
+// queues count only the bytes of its rows.
 func (b *Block) Seal(runs int) *Block {
-	if b.Size() < b.Cap()/8 {
+	isCheapPerRow := b.Len() >= manyRows && b.Cap() <= usualBlock
+	if b.Size() < b.Cap()/8 && !isCheapPerRow {
 		defer b.Discard()
 		b = &Block{Block: b.Clone(), Stamps: slices.Clone(b.Stamps)}
 	}

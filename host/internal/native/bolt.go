@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/gosdk/guard"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/errorclass"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Several tuples of a batch share one time measurement, because reading the clock costs as much as a small bolt. Storm does the same
@@ -24,6 +25,8 @@ const (
 	// After a call that took less than quickTuple, it is one in quickOneIn.
 	quickTuple = 500 * time.Nanosecond
 	quickOneIn = 64
+	// A rowMapper gets the tuples between two measured ones together.
+	mappedOneIn = 256
 	// After a call that took slowTuple or longer, the next one is measured too. Such a call counts as progress at once, because
 	// its ack is only sent with the whole batch.
 	slowTuple = 10 * time.Millisecond
@@ -41,6 +44,8 @@ type nativeBolt struct {
 	late      *intake.LateAnswers
 	scratch   batchScratch
 	results   *transfer.Block // of a rowBolt, not sent yet; unless it is a timeBolt, they derive from the current part
+	mapper    rowMapper       // nil: the bolt is none, or emits no blocks
+	mapped    packed.Rows     // see mapRows
 	cursor    intake.Cursor
 	tuple     gstorm.Tuple         // the current one; unused with batches
 	part      partOutcome          // of the current part; unused with batches
@@ -324,6 +329,9 @@ func (b *nativeBolt) handleRest(ctx context.Context) {
 			if c.Stamped() && b.sink.gathered.Len() > 0 { // they have the stamp of this tuple
 				b.sendGathered()
 			}
+			if b.mapper != nil && b.untimed > 0 {
+				b.mapRows()
+			}
 		}
 		b.answerPart()
 	}
@@ -372,7 +380,9 @@ func (b *nativeBolt) executeTimed(ctx context.Context) error {
 	each, these := b.Env.Clock()-start+b.before, timedOneIn
 	b.stepIn()
 	b.pace.measured(each)
-	if each < quickTuple {
+	if b.mapper != nil && each < slowCall {
+		these = mappedOneIn
+	} else if each < quickTuple {
 		these = quickOneIn
 	} else if each >= slowTuple {
 		these = 1

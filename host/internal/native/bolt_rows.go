@@ -3,9 +3,11 @@ package native
 import (
 	"fmt"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // rowBolt is a bolt that can emit on the default stream in blocks. It does so only in calls that succeed.
@@ -13,6 +15,13 @@ type rowBolt interface {
 	// EmitBy is called after Open if all consumers answer at once. emit replaces Collector.Emit, or for a gstorm.TimeBolt Collector.EmitAt,
 	// with the time in milliseconds. It keeps nothing of the values.
 	EmitBy(emit func(at int64, values []any))
+}
+
+// rowMapper is a rowBolt without event time that has one result for each tuple, and can handle the usual ones without a call for each.
+type rowMapper interface {
+	// MapRows does what Execute would for at most so many of the first rows, adds their results to a block, and removes them from rows.
+	// It returns their number. It stops before a row that needs Execute, and never fails.
+	MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) int
 }
 
 // blockBytes is the size at which the block of a rowBolt is sent.
@@ -23,7 +32,23 @@ func (b *nativeBolt) offerRows() {
 	if bolt, can := b.bolt.(rowBolt); can && b.Env.Checkpoints != nil && b.AnsweredAtOnce() && (b.time == nil || b.time.shared != nil) {
 		b.results, b.sink.whole.on = transfer.NewBlock(), false // a call that fails has emitted nothing
 		bolt.EmitBy(b.emitRow)
+		b.mapper, _ = b.bolt.(rowMapper)
 	}
+}
+
+// mapRows hands the next untimed tuples of the current part to the rowMapper, as far as it takes them.
+func (b *nativeBolt) mapRows() {
+	source, rows := b.cursor.PackedRows()
+	if !rows.More() || b.Redeliveries.Blocking() {
+		return
+	}
+	r := b.results
+	b.mapped = rows // a local variable would be allocated
+	n := b.mapper.MapRows(source, &b.mapped, min(b.untimed, tree.MostShared-r.Len()), &r.Block)
+	r.Stamps = b.cursor.TakeRows(n, b.mapped, r.Stamps)
+	b.untimed -= n
+	b.part.acked += n
+	b.sendFullRows()
 }
 
 // emitRow adds a result to the current block.
@@ -43,12 +68,15 @@ func (b *nativeBolt) emitRow(at int64, values []any) {
 
 // addedRow gives the last row of the current block its stamp.
 func (b *nativeBolt) addedRow(stamp acker.Stamp) {
-	r := b.results
-	r.Stamps = append(r.Stamps, stamp)
-	if r.Len() == tree.MostShared || r.Size() >= blockBytes {
+	b.results.Stamps = append(b.results.Stamps, stamp)
+	b.sendFullRows()
+	b.time.emitted()
+}
+
+func (b *nativeBolt) sendFullRows() {
+	if b.results.Len() == tree.MostShared || b.results.Size() >= blockBytes {
 		b.sendRows()
 	}
-	b.time.emitted()
 }
 
 // sendAnchoredRows is sendRows for results that derive from the current part.

@@ -168,6 +168,10 @@ func (b *writerBolt) keepBatch() bool {
 func (b *writerBolt) keepPart(isRun bool) {
 	c := &b.cursor
 	kept, edges := c.Tuples, uint64(0)
+	if source, rows := c.PackedRows(); rows.More() && b.ConverterOf(source) == nil {
+		b.outbox.KeepRows(source, rows)
+		c.TakePart()
+	}
 	for c.Next(&b.tuple) {
 		b.converted = b.tuple // the cursor relies on its own
 		if isRun && !b.ConvertOfRun(&b.converted, acker.Anchor{Lineage: c.Lineage, Acc: &edges}) {

@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/stored"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -165,19 +166,33 @@ func TaskOf(key string, tasks int) int {
 func (o *Outbox) Keep(t *gstorm.Tuple, failures int, letter string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.next) == 0 || o.next[len(o.next)-1].full(o.most) {
-		if len(o.next) > 0 {
-			o.usual = o.next[len(o.next)-1].Size()
-		}
-		o.next = append(o.next, &Group{List: stored.NewList(o.usual)})
-	}
-	if err := o.next[len(o.next)-1].Add(t, failures); err != nil {
+	if err := o.openGroup().Add(t, failures); err != nil {
 		return err
 	}
 	if letter != "" {
 		o.letters = append(o.letters, letter)
 	}
 	return nil
+}
+
+// KeepRows is Keep for packed rows that have not failed.
+func (o *Outbox) KeepRows(source *gstorm.Source, rows packed.Rows) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for rows.More() {
+		rows = o.openGroup().AddRows(source, rows, o.most, groupBytes)
+	}
+}
+
+// openGroup returns the group that takes the next tuple. The caller holds the lock.
+func (o *Outbox) openGroup() *Group {
+	if len(o.next) == 0 || o.next[len(o.next)-1].full(o.most) {
+		if len(o.next) > 0 {
+			o.usual = o.next[len(o.next)-1].Size()
+		}
+		o.next = append(o.next, &Group{List: stored.NewList(o.usual)})
+	}
+	return o.next[len(o.next)-1]
 }
 
 // Large reports whether the tuples since the last checkpoint need so much memory that there should be another checkpoint. full says that the sink is too

@@ -124,6 +124,16 @@ func (l *List) Add(t *gstorm.Tuple, failures int) (err error) {
 	return nil
 }
 
+// AddRows adds packed rows while the list has fewer than so many tuples, and its text fewer than so many bytes. It returns the others.
+func (l *List) AddRows(source *gstorm.Source, rows packed.Rows, mostTuples, mostText int) (rest packed.Rows) {
+	for rows.More() && l.Len() < mostTuples && l.text < mostText {
+		from := len(l.data)
+		l.data = append(l.data, rows.Next()...)
+		l.note(source, row{from: from, packed: true})
+	}
+	return rows
+}
+
 // note adds the row whose bytes end the data.
 func (l *List) note(s *gstorm.Source, r row) {
 	if n := len(l.rows); n > 0 && l.sources[l.rows[n-1].source] == s {

@@ -84,6 +84,9 @@ func (o *Objects[T]) Len() int { return o.table.Len() }
 // Get returns the item of a key, or nil. It does not keep the key.
 func (o *Objects[T]) Get(key string) *Item[T] { return itemOf[T](o.table.entry(key)) }
 
+// HasSpilled reports whether Get may have to read from disk.
+func (o *Objects[T]) HasSpilled() bool { return o.table.HasSpilled() }
+
 // Peek returns the object of a key, or nil, and leaves a spilled one on disk. The caller must not change it.
 func (o *Objects[T]) Peek(key string) (_ *T, err error) {
 	defer spill.Recover(&err)

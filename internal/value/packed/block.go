@@ -41,6 +41,15 @@ func (b *Block) Add(values []any) error {
 // AddRow adds a copy of a row that is packed already, as Rows.Next returns it.
 func (b *Block) AddRow(row []byte) { b.end(append(append(b.bytes, 0, 0), row...)) }
 
+// AddStringsAndInt is Add for a row of some strings and then an int.
+func (b *Block) AddStringsAndInt(texts [][]byte, n int) {
+	row := binary.AppendUvarint(append(b.bytes, 0, 0, ofValues), uint64(len(texts)+1))
+	for _, text := range texts {
+		row = appendText(append(row, tagString), text)
+	}
+	b.end(binary.AppendVarint(append(row, tagInt), int64(n)))
+}
+
 // AddObject adds a row with what jsontext.Picker.Pick returns for a text, and reports whether that accepts it.
 func (b *Block) AddObject(p *jsontext.Picker, text string, deepest int) bool {
 	spans, ok := p.Scan(text, deepest)
