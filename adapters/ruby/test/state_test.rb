@@ -109,6 +109,15 @@ class StateTest < Minitest::Test
     end
   end
 
+  def test_a_handler_can_change_its_tuple_and_its_key_without_harm
+    states = States.new
+    states.reports_empty = true
+    bolt("state(:n) { 0 }\non_receive { |t| t.user.upcase!; key.each(&:clear).clear; self.n += 1 }", key: %w[user item], states: states) do
+      2.times { states.handle(%w[a x]) }
+      assert_equal({ %w[a x] => { "n" => 2 } }, states.values)
+    end
+  end
+
   def test_only_what_has_changed_is_written
     bolt("state(:items) { [] }\nstate(:n) { 0 }\non_receive { |t| t.item == 'read' ? [items.size, n].sum : (items << t.item; self.n += 1) }") do |states|
       states.handle(%w[a x])

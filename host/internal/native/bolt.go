@@ -46,6 +46,7 @@ type nativeBolt struct {
 	results   *transfer.Block // of a rowBolt, not sent yet; unless it is a timeBolt, they derive from the current part
 	mapper    rowMapper       // nil: the bolt is none, or emits no blocks
 	mapped    packed.Rows     // see mapRows
+	unmapped  int             // see mostUnmapped
 	cursor    intake.Cursor
 	tuple     gstorm.Tuple         // the current one; unused with batches
 	part      partOutcome          // of the current part; unused with batches
@@ -329,7 +330,7 @@ func (b *nativeBolt) handleRest(ctx context.Context) {
 			if c.Stamped() && b.sink.gathered.Len() > 0 { // they have the stamp of this tuple
 				b.sendGathered()
 			}
-			if b.mapper != nil && b.untimed > 0 {
+			if b.mapper != nil && b.untimed > 0 && b.unmapped < mostUnmapped {
 				b.mapRows()
 			}
 		}
@@ -381,7 +382,7 @@ func (b *nativeBolt) executeTimed(ctx context.Context) error {
 	b.stepIn()
 	b.pace.measured(each)
 	if b.mapper != nil && each < slowCall {
-		these = mappedOneIn
+		these, b.unmapped = mappedOneIn, 0
 	} else if each < quickTuple {
 		these = quickOneIn
 	} else if each >= slowTuple {

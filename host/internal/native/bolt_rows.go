@@ -24,6 +24,9 @@ type rowMapper interface {
 	MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) int
 }
 
+// mostUnmapped is how often in a row a rowMapper may take no row. Then it is not asked until the next measured tuple.
+const mostUnmapped = 4
+
 // blockBytes is the size at which the block of a rowBolt is sent.
 const blockBytes = 30 << 10
 
@@ -46,6 +49,9 @@ func (b *nativeBolt) mapRows() {
 	b.mapped = rows // a local variable would be allocated
 	n := b.mapper.MapRows(source, &b.mapped, min(b.untimed, tree.MostShared-r.Len()), &r.Block)
 	r.Stamps = b.cursor.TakeRows(n, b.mapped, r.Stamps)
+	if b.unmapped++; n > 0 {
+		b.unmapped = 0
+	}
 	b.untimed -= n
 	b.part.acked += n
 	b.sendFullRows()

@@ -35,7 +35,7 @@ module Gstorm
 
     # Returns the slots of a key without values. size: how many there are in all.
     def make(id, number, size)
-      id = "#{id}".freeze if String === id # the tuple has the same object
+      id = String === id ? "#{id}".freeze : copy(id) # a handler can change the values of its tuple
       slots = Array.new(size)
       slots[ID] = id
       slots[RECORD_KEY] = Array === id ? [id] : key(slots)
@@ -43,7 +43,18 @@ module Gstorm
       slots
     end
 
-    # See Stateful#key.
+    # Returns a value that shares nothing changeable with the given one.
+    def copy(value)
+      case value
+      when String then "#{value}"
+      when Array then value.map { |element| copy(element) }
+      when Hash then value.transform_values { |element| copy(element) }
+      when Several then Several.new(copy(value.key))
+      else value
+      end
+    end
+
+    # Returns the key, which nobody may change: see Stateful#key.
     def key(slots) = Several === slots[ID] ? slots[ID].key : slots[ID]
 
     # Returns the Array of the values that are the key, as JSON text.

@@ -85,7 +85,10 @@ module Gstorm
 
     # The key of the tuple that is being handled: the value of the field that the bolt's tuples are grouped by, or an Array if there
     # are several or none.
-    def key = KeySlots.key(gstorm_slots)
+    def key
+      key = KeySlots.key(gstorm_slots)
+      key.frozen? ? key : KeySlots.copy(key)
+    end
 
     # See Bolt#emit. Most emits have plain values and no options.
     ruby2_keywords def emit(*values)
