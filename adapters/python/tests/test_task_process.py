@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import os
+import threading
 
 import pytest
 from support.tasks import ECHO, WAIT, bolt, process
@@ -183,9 +184,11 @@ def test_a_tuple_that_only_looks_like_a_heartbeat(sources):
 def test_a_burst_is_answered_in_order_and_no_answer_waits_for_the_next_handler(sources, gate):
     host = bolt(sources, process(f"if tup['word'] == 'wait': {WAIT}\nreturn tup['word']"))
     words = [f"w{i}" for i in range(3000)] + ["wait"]
-    host.write(*({"id": str(i), "comp": "source", "stream": "default", "task": 1, "tuple": [word]}
-                 for i, word in enumerate(words)))
+    tuples = [{"id": str(i), "comp": "source", "stream": "default", "task": 1, "tuple": [word]} for i, word in enumerate(words)]
+    writer = threading.Thread(target=host.write, args=tuples, daemon=True)  # neither pipe has room for the whole burst
+    writer.start()
     answers = [host.read() for _ in range(6000)]
+    writer.join()
     assert [answer.get("tuple") or answer["id"] for answer in answers] == \
         [part for i, word in enumerate(words[:-1]) for part in ([word], str(i))]
     gate()
