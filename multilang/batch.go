@@ -39,6 +39,8 @@ type batch struct {
 	sync   bool
 	next   int // index of the next part to return
 	count  int
+
+	expanded []byte // the plain values of columns as tuples. Messages keep parts of it, so only its free capacity is used again
 }
 
 // group is the common part of successive emits.
@@ -58,9 +60,12 @@ type head struct {
 type row struct {
 	from, to int // position of its values in the frame, if they are plain: see plainValues
 	arity    int32
-	other    int32 // index of its values in batch.others, if they are not plain
+	other    int32 // index of its values in batch.others, if they are not plain; or inExpanded
 	head     int32 // index in batch.heads
 }
+
+// inExpanded marks a plain row whose position is in batch.expanded.
+const inExpanded = -1
 
 // answered is an element of the lists of acks and fails: an ID, or the first and last ID of a range.
 type answered struct {
@@ -71,13 +76,14 @@ type answered struct {
 
 // reset removes the last frame and everything that its parts keep in memory.
 func (b *batch) reset() {
-	if b.groups == nil && b.puts == nil && b.values == nil && b.fails == nil && b.acks == nil && b.fault == nil {
+	hasHadBatch := b.groups != nil || b.puts != nil || b.values != nil || b.fails != nil || b.acks != nil || b.fault != nil
+	if !hasHadBatch {
 		return
 	}
 	*b = batch{
 		groups: emptied(b.groups), heads: emptied(b.heads), rows: emptied(b.rows), others: emptied(b.others),
 		puts: emptied(b.puts), odd: emptied(b.odd), fails: emptied(b.fails), acks: emptied(b.acks),
-		shapes: emptied(b.shapes), values: emptied(b.values),
+		shapes: emptied(b.shapes), values: emptied(b.values), expanded: b.expanded[len(b.expanded):],
 	}
 }
 
@@ -134,6 +140,9 @@ func (b *batch) row(s *scanner, group int) bool {
 	ok := s.elements(func() bool {
 		if !isHead && b.plain(s) {
 			return true
+		}
+		if !isHead && beginsColumn(s) {
+			return b.column(s)
 		}
 		p, ok := s.part()
 		if isHead {
@@ -195,11 +204,9 @@ func plainValues(buf []byte, from int) (to, arity int) {
 	}
 	for i := from + 1; i < len(buf); i++ {
 		if buf[i] == '"' {
-			i++
-			if i += jsontext.Plain(buf[i:]); i == len(buf) || buf[i] != '"' {
+			if i = plainTextEnd(buf, i); i == 0 {
 				return 0, 0
 			}
-			i++
 		} else {
 			number := i
 			for i < len(buf) && isDigit(buf[i]) {
@@ -225,6 +232,18 @@ func plainValues(buf []byte, from int) (to, arity int) {
 		}
 	}
 	return 0, 0
+}
+
+// plainTextEnd returns where a string ends that begins at from, or 0 if there is none without escapes.
+func plainTextEnd(buf []byte, from int) int {
+	if from == len(buf) || buf[from] != '"' {
+		return 0
+	}
+	quote := from + 1 + jsontext.Plain(buf[from+1:])
+	if quote == len(buf) || buf[quote] != '"' {
+		return 0
+	}
+	return quote + 1
 }
 
 // other adds a tuple of any form.
@@ -381,7 +400,7 @@ func (d *decoder) row(m *Message, n int) {
 	}
 	m.Tuple, m.Arity = nil, 0
 	if r.to > 0 {
-		m.Tuple, m.Arity = d.scan.buf[r.from:r.to:r.to], int(r.arity)
+		m.Tuple, m.Arity = d.textOf(r)[r.from:r.to:r.to], int(r.arity)
 	} else if p := d.batch.others[r.other]; len(p.text) > 0 && p.text[0] == '[' {
 		m.Tuple, m.Arity = rawPart(m, p, ""), p.arity
 	}
@@ -401,14 +420,14 @@ func (d *decoder) run(m *Message, n int) {
 	first, last := b.rows[n], b.rows[n]
 	for m.Tuples < largestRun && n+m.Tuples < b.heads[first.head].end {
 		next := b.rows[n+m.Tuples]
-		if next.from != last.to+1 || next.arity != first.arity {
+		if next.from != last.to+1 || next.arity != first.arity || next.other != first.other {
 			break
 		}
 		last = next
 		m.Tuples++
 	}
 	b.next += m.Tuples - 1
-	m.Rows = packed.Rows{Bytes: d.scan.buf[first.from:last.to], JSON: true}
+	m.Rows = packed.Rows{Bytes: d.textOf(&first)[first.from:last.to], JSON: true}
 }
 
 // rowAnchors reads an ID or a flat list of IDs.

@@ -24,6 +24,7 @@ const (
 	FeatureOrder    = "order"    // after a failure, a bolt with state returns the later tuples of that key unhandled
 	FeatureEvict    = "evict"    // the host tells a bolt with state when to evict the keys that it has not used lately
 	FeatureRecords  = "records"  // a bolt with state may send the value of a state as a flat list
+	FeatureColumns  = "columns"  // a bolt may send tuples with one field as one flat list
 	FeatureProfile  = "profile"  // the host has the component sample where its time goes
 	FeaturePosition = "position" // a spout says where its source is, and can go back there
 	FeatureFlush    = "flush"    // a bolt that gathers tuples handles them when the host asks for it

@@ -159,6 +159,9 @@ func (c *Child) spec() (child.Spec, error) {
 	if feature := c.StateFeature(); feature != "" {
 		greeting.Extension = greeting.Extension.With(feature)
 	}
+	if c.Component.Kind == gstorm.BoltKind {
+		greeting.Extension = greeting.Extension.With(multilang.FeatureColumns)
+	}
 	if c.Memory.Table != nil {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureEvict).With(multilang.FeatureRecords)
 	}

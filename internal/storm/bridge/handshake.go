@@ -130,6 +130,9 @@ func (h *handshake) forComponent(kind gstorm.Kind, raw bool) *multilang.Handshak
 		sources[component] = shown(streams)
 	}
 	offer := multilang.Offer()
+	if kind == gstorm.BoltKind {
+		offer = offer.With(multilang.FeatureColumns)
+	}
 	if kind == gstorm.BoltKind && h.Conf[gstorm.States] != nil {
 		offer = offer.With(multilang.FeatureState).With(multilang.FeatureRecords)
 	}

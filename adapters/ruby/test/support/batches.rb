@@ -2,8 +2,11 @@
 
 # Helpers for messages in batches.
 module Batches
-  OFFER = { "v" => 1, "features" => %w[finished busy error_at batch] }.freeze
+  OFFER = { "v" => 1, "features" => %w[finished busy error_at batch columns] }.freeze
   SYNC = { "command" => "sync" }.freeze
+
+  # Returns the tuples that follow the anchors in a batch, which may be a column.
+  def self.tuples_of(rows) = rows[0] == 1 ? rows[1].zip : rows
 
   def batch(first, *words) = { "first" => first, "comp" => "source", "stream" => "default", "task" => 1, "batch" => words.map { |word| [word] } }
 
@@ -21,7 +24,7 @@ module Batches
   def unpack(message, events)
     message["emits"]&.each do |group|
       group["tuples"].each do |head, *rows|
-        rows.each { |values| events << [head, values, group["stream"], group["task"]].compact }
+        Batches.tuples_of(rows).each { |values| events << [head, values, group["stream"], group["task"]].compact }
       end
     end
     %w[fails acks].each do |list|

@@ -1,8 +1,10 @@
 # frozen_string_literal: true
 
+require_relative "batches"
+
 # Plays the host for a bolt with state: keeps the values, answers questions for them, and gives failed tuples to the bolt again.
 class States
-  OFFER = { "v" => 1, "features" => %w[finished busy error_at batch state records] }.freeze
+  OFFER = { "v" => 1, "features" => %w[finished busy error_at batch columns state records] }.freeze
 
   # values: {key => {state => value}}, each key an Array. asked: the keys of each question. emitted: the values of the tuples. batches:
   # all batches. errors: the texts of the errors. timers: {key => {name => [tuple, milliseconds]}}.
@@ -84,7 +86,7 @@ class States
 
   def apply(batch)
     @batches << batch
-    batch["emits"]&.each { |group| group["tuples"].each { |_, *rows| @emitted.concat(rows) } }
+    batch["emits"]&.each { |group| group["tuples"].each { |_, *rows| @emitted.concat(Batches.tuples_of(rows)) } }
     batch["puts"]&.each { |state, key, *value| value.empty? ? @values[key]&.delete(state) : (@values[key] ||= {})[state] = value.first }
     batch["timers"]&.each { |timer, key, *at| at.empty? ? @timers[key]&.delete(timer) : (@timers[key] ||= {})[timer] = at }
     batch["acks"]&.each { |ids| Range.new(*Array(ids).minmax).each { |id| @open.delete(id) } }

@@ -12,7 +12,7 @@ module Gstorm
   # call and a wake-up of the host with each message. The handlers' thread is the one that has made the outbox.
   #
   # If the host takes batches, emits, acks and fails are always collected within the same limits, until the handlers'
-  # thread waits for input or another message is sent, which follows them.
+  # thread waits for input or another message is sent, which follows them. Quick handlers with a backlog have BACKLOG_DELAY instead.
   class Outbox
     LIMIT = 32 * 1024
     MAX_DELAY = 0.002
@@ -142,7 +142,7 @@ module Gstorm
     end
 
     # Writes the collected messages if they are older than MAX_DELAY or longer than LIMIT. For the handlers' thread.
-    # quick: whether the last handlers were.
+    # quick: whether the last handlers were quick, so that BACKLOG_DELAY applies while more input waits.
     def flush_old(now, quick: false)
       since = @since
       return flush if since && now - since >= (quick && @busy ? BACKLOG_DELAY : MAX_DELAY)

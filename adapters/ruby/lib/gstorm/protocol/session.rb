@@ -15,7 +15,7 @@ module Gstorm
   # (Storm) it speaks the classic protocol.
   class Session
     EXTENSION = "gstorm"
-    FEATURES = %w[finished busy error_at batch level end profile steps].freeze
+    FEATURES = %w[finished busy error_at batch columns level end profile steps].freeze
     PARENT_GRACE_SECS = 2
     TIME_LIMIT_CONFIG = "topology.subprocess.timeout.secs"
     SILENCE_SECS = 30 # after which Storm takes a component for hung, if its configuration says nothing

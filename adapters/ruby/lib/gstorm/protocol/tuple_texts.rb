@@ -4,7 +4,7 @@ module Gstorm
   # Collects the JSON texts of tuples on the default stream. The handlers' thread adds them without a lock, because it
   # does so for each tuple. Any thread that holds the lock of Outbox may take them.
   #
-  # Each text is an Array: the id of an anchor, followed by the tuples that are anchored to it, or the id of a spout's
+  # Each text is an Array: the id of an anchor, followed by the tuples that are anchored to it or their column, or the id of a spout's
   # message and its tuple. It ends with "]]" once it is complete. Only the last one may be incomplete: then the handler
   # of its anchor can still add tuples.
   class TupleTexts

@@ -25,7 +25,6 @@ module Gstorm
 
     # Characters that JSON must escape.
     ESCAPED = /["\\\x00-\x1f]/
-    ESCAPED_EXCEPT_QUOTES = /[\\\x00-\x1f]/
 
     # A field or a Struct's member can replace these methods.
     CLASS = Kernel.instance_method(:class)
@@ -68,16 +67,11 @@ module Gstorm
       true
     end
 
-    # Returns the JSON text of a tuple for each text, separated by commas, but without the [" at the beginning and the
-    # "] at the end. Returns nil if an element is not a text or needs escapes.
-    def join_texts(texts)
-      i = texts.size
-      while (i -= 1) >= 0
-        return unless texts[i].instance_of?(String)
-      end
-      text = texts.join('"],["')
-      text if plain_text?(text) && text.count('"') == 2 * (texts.size - 1) && !ESCAPED_EXCEPT_QUOTES.match?(text)
-    rescue Encoding::CompatibilityError
+    # Returns the values of rows that have one value each, or nil. For more than a few rows that is the fastest check of their sizes.
+    def only_column(rows)
+      columns = rows.transpose
+      columns[0] if columns.size == 1
+    rescue IndexError, TypeError
       nil
     end
 
@@ -97,10 +91,16 @@ module Gstorm
     # Returns the JSON text of an Array of Strings without the [" at its beginning and the "] at its end. Returns nil if the Array is empty,
     # or an element is no plain text.
     def inner_text(values)
-      return if values.empty? || !values.all?(String)
+      text = text_with_strings(values, values) unless values.empty?
+      text&.byteslice(2, text.bytesize - 4)
+    end
 
-      text = PLAIN.generate(values)
-      text.byteslice(2, text.bytesize - 4) if text.ascii_only? || values.all? { |value| plain_text?(value) }
+    # Returns the JSON text of a value whose parts are plain but for an Array of strings, or nil if an element of that is no plain text.
+    def text_with_strings(value, strings)
+      return unless strings.all?(String)
+
+      text = PLAIN.generate(value)
+      text if text.ascii_only? || strings.all? { |string| plain_text?(string) }
     rescue JSON::JSONError, EncodingError
       PLAIN.depth = 0 # it counts the levels of the value that has failed
       nil

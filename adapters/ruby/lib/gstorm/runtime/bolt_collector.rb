@@ -5,10 +5,14 @@ require "gstorm/runtime/collector"
 module Gstorm
   # Emits, acks and fails tuples for a bolt.
   class BoltCollector < Collector
+    # Fewer returned tuples are cheaper as they are than as a column.
+    MIN_COLUMN = 3
+
     def initialize(...)
       super
       @texts = @outbox.texts
       @result_arity = @arity
+      @sends_columns = @arity == 1 && @session.feature?("columns")
       @awaits_true = @awaits_false = true # answer leaves the first of each to its caller: see second_boolean?
       @order = Mutex.new if @session.classic?
     end
@@ -41,22 +45,8 @@ module Gstorm
     def answer(id, tuple, output, each)
       return false if tuple.gstorm_settled
 
-      if output && each
-        return false unless @result_arity == 1 && output.is_a?(Array) && output.size.between?(1, MAX_ROWS) && (texts = WireValues.join_texts(output))
-
-        text = "[#{id},[\"#{texts}\"]]"
-      elsif output
-        if output.is_a?(Array)
-          rows = output[0].is_a?(Array) ? output : [output]
-        else
-          return false if @awaits_true && true == output
-
-          rows = [[output]]
-        end
-        return false unless @result_arity && rows.size <= MAX_ROWS
-        return false unless WireValues.plain_rows?(rows, @result_arity) || (rows = @default.types.plain_rows(rows))
-
-        text = WireValues::PLAIN.generate([id, *rows])
+      if output
+        text = result_text(id, output, each) or return false
       elsif @awaits_false && !output.nil?
         return false
       end
@@ -75,7 +65,7 @@ module Gstorm
     end
 
     # Makes answer leave all output to its caller, which checks it first.
-    def leave_results = @result_arity = nil
+    def leave_results = @result_arity = @sends_columns = nil
 
     # Only the first ack or fail of a tuple has an effect.
     def ack(tuple)
@@ -89,6 +79,27 @@ module Gstorm
     end
 
     private
+
+    # Returns the output of a handler as TupleTexts has it, or nil if it needs a conversion or a check.
+    def result_text(id, output, each)
+      return (column_text(id, output) if @sends_columns && output.is_a?(Array)) if each
+      return (rows_text(id, [[output]]) unless @awaits_true && true == output) unless output.is_a?(Array)
+      return rows_text(id, [output]) unless output[0].is_a?(Array)
+
+      column = WireValues.only_column(output) if @sends_columns && output.size >= MIN_COLUMN && output[0][0].is_a?(String)
+      column && column_text(id, column) || rows_text(id, output)
+    end
+
+    def column_text(id, values)
+      WireValues.text_with_strings([id, 1, values], values) if !values.empty? && values.size <= MAX_ROWS
+    end
+
+    def rows_text(id, rows)
+      return unless @result_arity && rows.size <= MAX_ROWS
+
+      rows = @default.types.plain_rows(rows) unless WireValues.plain_rows?(rows, @result_arity)
+      WireValues::PLAIN.generate([id, *rows]) if rows
+    end
 
     # Storm ends its worker if a tuple is anchored to one that was answered before. So with Storm no other thread may answer a tuple between
     # the look at it and the emit. gstorm ignores such anchors.
