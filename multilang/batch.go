@@ -203,23 +203,8 @@ func plainValues(buf []byte, from int) (to, arity int) {
 		return 0, 0
 	}
 	for i := from + 1; i < len(buf); i++ {
-		if buf[i] == '"' {
-			if i = plainTextEnd(buf, i); i == 0 {
-				return 0, 0
-			}
-		} else {
-			number := i
-			for i < len(buf) && isDigit(buf[i]) {
-				i++
-			}
-			digits := i
-			for i < len(buf) && isWord(buf[i]) {
-				i++
-			}
-			isInteger := i == digits && i > number && buf[number] != '0'
-			if !isInteger && !isNumber(buf[number:i]) {
-				return 0, 0
-			}
+		if i = plainValueEnd(buf, i); i == 0 {
+			return 0, 0
 		}
 		arity++
 		switch {
@@ -232,6 +217,26 @@ func plainValues(buf []byte, from int) (to, arity int) {
 		}
 	}
 	return 0, 0
+}
+
+// plainValueEnd returns where a number or a string without escapes ends that begins at from, or 0 if there is neither.
+func plainValueEnd(buf []byte, from int) int {
+	if from < len(buf) && buf[from] == '"' {
+		return plainTextEnd(buf, from)
+	}
+	end := from
+	for end < len(buf) && isDigit(buf[end]) {
+		end++
+	}
+	digits := end
+	for end < len(buf) && isWord(buf[end]) {
+		end++
+	}
+	isInteger := end == digits && end > from && (buf[from] != '0' || end == from+1)
+	if !isInteger && !isNumber(buf[from:end]) {
+		return 0
+	}
+	return end
 }
 
 // plainTextEnd returns where a string ends that begins at from, or 0 if there is none without escapes.

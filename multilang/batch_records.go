@@ -14,6 +14,9 @@ type span struct{ from, to int }
 // flat scans an array into batch.values.
 func (b *batch) flat(s *scanner) (values span, ok bool) {
 	values.from = len(b.values)
+	if b.plainFlat(s) {
+		return span{values.from, len(b.values)}, true
+	}
 	ok = b.list(s, func() bool {
 		p, ok := s.part()
 		if len(b.values) == maxRecordValues {
@@ -25,6 +28,27 @@ func (b *batch) flat(s *scanner) (values span, ok bool) {
 	})
 	values.to = len(b.values)
 	return values, ok
+}
+
+// plainFlat is flat for an array of plain values: see plainValues. For any other it returns false, and has changed nothing.
+func (b *batch) plainFlat(s *scanner) bool {
+	buf, values := s.buf, b.values
+	if s.pos == len(buf) || buf[s.pos] != '[' {
+		return false
+	}
+	for from := s.pos + 1; len(values) < maxRecordValues; {
+		to := plainValueEnd(buf, from)
+		if to == 0 || to == len(buf) || buf[to] != ',' && buf[to] != ']' {
+			break
+		}
+		values = append(values, part{text: buf[from:to:to]})
+		if from = to + 1; buf[to] == ']' {
+			b.values, s.pos = values, from
+			return true
+		}
+	}
+	clear(values[len(b.values):])
+	return false
 }
 
 // scanShapes scans the list of shapes: [state, member, ...].

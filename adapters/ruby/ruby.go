@@ -25,10 +25,15 @@ type Adapter struct {
 
 // heapSettings are defaults for the environment. A small heap is collected every few hundred rows, which takes a fifth of a task's time.
 // Without the initial size, the demand for free slots makes every fourth collection a full one. Together they take about 7 MB.
+// The ratios only matter for a larger heap, such as that of cached state, whose collections would take a tenth of the time.
 var heapSettings = map[string]string{
 	"RUBY_GC_HEAP_FREE_SLOTS":   "50000",
 	"RUBY_GC_HEAP_INIT_SLOTS":   "100000", // up to Ruby 3.2
 	"RUBY_GC_HEAP_0_INIT_SLOTS": "100000", // from Ruby 3.3 on
+
+	"RUBY_GC_HEAP_FREE_SLOTS_MIN_RATIO":  "0.5",
+	"RUBY_GC_HEAP_FREE_SLOTS_GOAL_RATIO": "0.6",
+	"RUBY_GC_HEAP_FREE_SLOTS_MAX_RATIO":  "0.8",
 }
 
 // Extensions returns the ending of Ruby files.

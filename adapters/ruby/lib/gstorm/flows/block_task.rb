@@ -33,6 +33,7 @@ module Gstorm
 
       @results.first = message["first"]
       compute(tuple_class(message), message["block"], message["rows"])
+      message["block"].clear # see BlockResults#encode
     end
 
     def compute(tuples, values, count)

@@ -5,6 +5,9 @@ require "gstorm/bolt"
 module Gstorm
   # Answers the calls of a function of SQL; see spec/sql.md.
   class FunctionBolt < Bolt
+    MAIN = TOPLEVEL_BINDING.receiver
+    private_constant :MAIN
+
     class << self
       attr_accessor :name, :function
 
@@ -39,21 +42,21 @@ module Gstorm
       typed = tuples if tuples.method_defined?(:gstorm_decode)
       return call_all((from...to).map { |row| arguments(typed, values[row * width, width]) }, failed) if @vectorized
 
-      direct = width == 1 && !typed && !@gstorm_executor
-      plain = @results.values
-      counts = @results.counts
-      row = from - 1
-      while (row += 1) < to
-        begin
-          result = direct ? @function.call(values[row]) : call(arguments(typed, values[row * width, width]))
-          next add(result) unless Integer === result
+      return @call_each.call(self, @function, values, from, to, @results.values, @results.counts, failed) if width == 1 && !typed && !@gstorm_executor
 
-          plain << result
-          counts << 1
-        rescue StandardError, ScriptError, SystemStackError => e
-          yield e
-        end
+      (from...to).each do |row|
+        gstorm_add(call(arguments(typed, values[row * width, width])))
+      rescue StandardError, ScriptError, SystemStackError => e
+        yield e
       end
+    end
+
+    # Adds the result of the next row. Raises an EmitError.
+    def gstorm_add(result)
+      return @results.add([[result]]) unless WireValues.plain?(result)
+
+      @results.values << (String === result ? result.dup : result) # the next call may change it
+      @results.counts << 1
     end
 
     private
@@ -61,8 +64,31 @@ module Gstorm
     def on_init
       ErrorRules.check_names(config)
       @function = self.class.function
+      @call_each = loop_over_one_argument
       @vectorized = config["gstorm.vectorized"]
       @gstorm_collector.ignore_undeclared
+    end
+
+    # Returns the lambda that adds the results for rows of one argument. It calls a method at the top of a file by its name, which takes a
+    # fifth of the time of Method#call.
+    def loop_over_one_argument
+      is_top_method = @function.is_a?(Method) && MAIN.equal?(@function.receiver) && @function.name.match?(/\A[a-z_]\w*[?!]?\z/)
+      MAIN.instance_eval(<<~RUBY, __FILE__, __LINE__ + 1)
+        lambda do |bolt, function, values, from, to, plain, counts, failed|
+          row = from - 1
+          while (row += 1) < to
+            begin
+              result = #{is_top_method ? "self.#{@function.name}" : "function.call"}(values[row])
+              next bolt.gstorm_add(result) unless Integer === result
+
+              plain << result
+              counts << 1
+            rescue StandardError, ScriptError, SystemStackError => e
+              failed.call(e)
+            end
+          end
+        end
+      RUBY
     end
 
     def arguments(typed, values) = typed ? typed.make(0, [values, nil]).arguments : values
@@ -80,13 +106,6 @@ module Gstorm
       end
     end
 
-    def add(result)
-      return @results.add([[result]]) unless WireValues.plain?(result)
-
-      @results.values << (String === result ? result.dup : result) # the next call may change it
-      @results.counts << 1
-    end
-
     # Calls a vectorized function. After an exception it calls it with each half, to find the rows that fail.
     def call_all(rows, failed)
       @gstorm_collector.pace
@@ -102,7 +121,7 @@ module Gstorm
 
     def add_column(returned, count, failed)
       column(returned, count).each do |result|
-        add(result)
+        gstorm_add(result)
       rescue EmitError => e
         failed.call(e)
       end

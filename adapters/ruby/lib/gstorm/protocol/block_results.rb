@@ -81,6 +81,7 @@ module Gstorm
       values = @values.slice!(0, @has_texts ? counts.size - counts.count(0) : counts.sum * @width)
       @texts << (@has_texts ? "\"#{values.join('","')}\"" : text_of(values)) unless values.empty?
       @encoded.concat(counts)
+      [counts, values].each(&:clear) # numbers are no objects, so 60 MB of such Arrays would pile up before the next garbage collection
     end
 
     def text_of(values)

@@ -32,6 +32,7 @@ module Gstorm
       @values = Queue.new
       @evictions = 0
       @heartbeats = 0 # unanswered, because messages were ahead of them
+      @chunk = String.new(capacity: CHUNK, encoding: Encoding::BINARY)
       @buffer = String.new(capacity: CHUNK, encoding: Encoding::BINARY)
     end
 
@@ -123,11 +124,11 @@ module Gstorm
     # Tries to read without blocking first. If there is input, this avoids a switch to another thread.
     def read(block:)
       answer_heartbeats
-      chunk = @io.read_nonblock(CHUNK, exception: false)
+      chunk = @io.read_nonblock(CHUNK, @chunk, exception: false)
       if chunk == :wait_readable
         return unless block
 
-        chunk = @io.readpartial(CHUNK)
+        chunk = @io.readpartial(CHUNK, @chunk)
       end
       chunk ? split(chunk) : @ended = true
     rescue Errno::EIO, IOError

@@ -26,6 +26,10 @@ module Gstorm
     # The maximum time in seconds until the threads of on_init wait for work.
     START_SECS = 0.1
 
+    # It has an element from just before other code than the library's first starts a thread. Until then, a fast path need not check in which
+    # thread it runs. An Array is the cheapest flag that Ruby can read.
+    OTHER_THREADS = [] # rubocop:disable Style/MutableConstant -- see above
+
     @lock = Mutex.new
     @workers = {}.compare_by_identity
     @failures = []
@@ -44,11 +48,13 @@ module Gstorm
         @handlers = Thread.current
       end
 
-      # Records a thread that was just started with the block, and returns it.
-      def started(thread, block)
-        file = block&.source_location&.first.to_s
-        return thread if file.start_with?(Position::LIBRARY)
+      # Records the thread that the block starts with some code, and returns it.
+      def start(code)
+        file = code&.source_location&.first.to_s
+        return yield if file.start_with?(Position::LIBRARY)
 
+        OTHER_THREADS[0] = true
+        thread = yield
         @workers[thread] = WorkerThread.attach(thread).started(for_handler: for_handler?, users: Position.users?(file))
         thread
       end

@@ -11,7 +11,7 @@ module Gstorm
       %i[new start fork].each do |name|
         define_method(name) do |*args, **options, &block|
           ThreadWatch.watch_work
-          Background.started(super(*args, **options, &block), block)
+          Background.start(block) { super(*args, **options, &block) }
         end
       end
     end

@@ -42,11 +42,14 @@ module Gstorm
     # Emits on the default stream for the running handler of the tuple with an id. The values are encoded later, together with those of other
     # tuples, so it takes over the Array, and replaces its Strings by copies and its typed decimals by their wire forms.
     # It returns false unless the values are plain then, and no other emit is before.
-    def emit_plain(id, values)
+    # key: see KeySlots::TEXT. Most tuples begin with it, and then that value needs neither a check nor a copy.
+    def emit_plain(id, values, key)
       return false if @rows || !@emits.empty?
 
+      checked = key == values[0] ? 1 : 0
+      values[0] = key if checked == 1
       i = values.size
-      while (i -= 1) >= 0
+      while (i -= 1) >= checked
         value = values[i]
         next if Integer === value
         next values[i] = "#{value}" if String === value && (value.ascii_only? || WireValues.plain_text?(value)) # the fastest copy

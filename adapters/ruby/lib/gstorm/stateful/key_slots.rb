@@ -22,11 +22,14 @@ module Gstorm
     # When the first of the values expires, by the monotonic clock; nil: never.
     EXPIRES = 4
 
-    JSON_TEXT = 5
+    # The key if it is one text that JSON can write as it is; otherwise nil.
+    TEXT = 5
+
+    JSON_TEXT = 6
     private_constant :JSON_TEXT
 
     # The number of these slots.
-    WIDTH = 6
+    WIDTH = 7
 
     # The id of a key that has several fields or none. It equals no value of a single field.
     Several = Struct.new(:key)
@@ -35,10 +38,14 @@ module Gstorm
 
     # Returns the slots of a key without values. size: how many there are in all.
     def make(id, number, size)
-      id = String === id ? "#{id}".freeze : copy(id) # a handler can change the values of its tuple
       slots = Array.new(size)
-      slots[ID] = id
-      slots[RECORD_KEY] = Array === id ? [id] : key(slots)
+      if String === id
+        slots[ID] = slots[RECORD_KEY] = id = "#{id}".freeze # a handler can change the values of its tuple
+        slots[TEXT] = id if WireValues.plain_text?(id)
+      else
+        slots[ID] = id = copy(id)
+        slots[RECORD_KEY] = Array === id ? [id] : key(slots)
+      end
       slots[NUMBER] = number
       slots
     end

@@ -26,17 +26,18 @@ module Gstorm
     def plain_arity = @arity
 
     # Emits what a handler has returned if that is one tuple of several plain values, and returns whether it has. See BoltCollector#answer.
-    def emit_plain_output(id, output, each)
+    # slots: those of the tuple's key.
+    def emit_plain_output(id, output, each, slots)
       return false if each || !@result_arity || @result_arity == 1
-      return emit_plain_names(id, output) if Hash === output
+      return emit_plain_names(id, output, slots) if Hash === output
       return false unless Array === output
 
       row = output.size == 1 ? output[0] : output
-      Array === row && row.size == @result_arity && @effects.emit_plain(id, [*row])
+      Array === row && row.size == @result_arity && @effects.emit_plain(id, [*row], slots[KeySlots::TEXT])
     end
 
     # Emits a Hash with plain values whose keys are the several fields in their order, and returns whether it has.
-    def emit_plain_names(id, hash) = @names == hash.keys && @effects.emit_plain(id, hash.values)
+    def emit_plain_names(id, hash, slots) = @names == hash.keys && @effects.emit_plain(id, hash.values, slots[KeySlots::TEXT])
 
     # A tuple is acked when its handler returns.
     def ack(tuple)

@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/runtime/background"
 require "gstorm/stateful/state"
 require "gstorm/stateful/state_cache"
 require "gstorm/stateful/state_collector"
@@ -14,6 +15,10 @@ module Gstorm
     CONFIG = "gstorm.state"
 
     NAME = /\A[[:alpha:]_][[:alnum:]_]*\z/
+
+    # The source of the check that code runs in the handlers' thread.
+    IN_OWN_THREAD = "(Gstorm::Background::OTHER_THREADS.empty? || Thread.current == @gstorm_thread)"
+    private_constant :IN_OWN_THREAD
 
     # Whether no class or module between this one and Bolt has a method emit of its own.
     def self.before_bolt_emit?(bolt)
@@ -62,12 +67,12 @@ module Gstorm
         # A source with the name in it, because closures are slower.
         class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
           def #{name}
-            (@gstorm_slots[#{slots.ready}] if @gstorm_slots && Thread.current == @gstorm_thread) ||
+            (@gstorm_slots[#{slots.ready}] if @gstorm_slots && #{IN_OWN_THREAD}) ||
               #{constant}.read(gstorm_slots) { gstorm_first_#{name} }
           end
 
           def #{name}=(value)
-            slots = @gstorm_slots && Thread.current == @gstorm_thread ? @gstorm_slots : gstorm_slots
+            slots = @gstorm_slots && #{IN_OWN_THREAD} ? @gstorm_slots : gstorm_slots
             #{constant}.defaults(slots) { gstorm_first_#{name} } if #{state.conversion ? "value" : "value.is_a?(Enumerable)"}
             #{constant}.write(slots, value)
           end
@@ -92,12 +97,12 @@ module Gstorm
 
     # See Bolt#emit. Most emits have plain values and no options.
     ruby2_keywords def emit(*values)
-      return super unless (id = @gstorm_plain_id) && @gstorm_arity && Thread.current == @gstorm_thread
+      return super unless (id = @gstorm_plain_id) && @gstorm_arity && (Background::OTHER_THREADS.empty? || Thread.current == @gstorm_thread)
 
       if values.size == @gstorm_arity
-        return super unless @gstorm_effects.emit_plain(id, values)
+        return super unless @gstorm_effects.emit_plain(id, values, @gstorm_slots[KeySlots::TEXT])
       else
-        return super unless values.size == 1 && Hash === values[0] && @gstorm_collector.emit_plain_names(id, values[0])
+        return super unless values.size == 1 && Hash === values[0] && @gstorm_collector.emit_plain_names(id, values[0], @gstorm_slots)
       end
 
       @gstorm_emitted = true
@@ -147,7 +152,7 @@ module Gstorm
           effects.tuple = tuple
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
-          if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each))
+          if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each, slots))
             effects.answer(id, nil, slots)
             tuple.gstorm_settled = true
           else
