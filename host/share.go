@@ -280,10 +280,12 @@ func (s *share) Source(task, stream int) *gstorm.Source {
 func (s *share) Deliver(id int, b *transfer.Batch) {
 	b.Epoch = s.worker.env.Plan.Epoch
 	if id < len(s.worker.env.Tasks) {
-		if !s.worker.env.TakesRuns[id] {
+		t := s.worker.env.Tasks[id]
+		hasQueue := t != nil && t.Queue != nil
+		if takesRows := s.worker.env.TakesRuns[id] || hasQueue && t.Queue.TakesRows; !takesRows {
 			b.Unblock()
 		}
-		if t := s.worker.env.Tasks[id]; t != nil && t.Queue != nil && t.Queue.Put(b, 0, true, nil) {
+		if hasQueue && t.Queue.Put(b, 0, true, nil) {
 			return
 		} else if t != nil && t.Component.Function() != "" {
 			if err := s.worker.functions.ReceiveAnswers(t, b); err != nil {

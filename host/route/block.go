@@ -21,10 +21,16 @@ type Split struct {
 // SplitRows sets to to the tasks that get n packed rows, of which there is at least one. It returns false if the rows have to be routed
 // one by one, because a grouping needs whole tuples or Route would refuse a row.
 func (s *Stream) SplitRows(to *Split, rows packed.Rows, n int) bool {
-	if len(s.customs) > 0 || len(s.direct) > 0 {
+	if len(s.direct) > 0 || !s.hasCanonicalKeys(rows) {
 		return false
 	}
 	to.Whole, to.Each, s.byRow = to.Whole[:0], to.Each[:0], s.byRow[:0]
+	for _, c := range s.customs {
+		list, ok := to.addList(), false
+		if to.Each[list], ok = c.(*typedKey).chooseEach(to.Each[list], rows); !ok {
+			return false
+		}
+	}
 	for _, c := range s.choosers {
 		switch c := c.(type) {
 		case always:

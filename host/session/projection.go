@@ -17,6 +17,8 @@ type Projection struct {
 	Reads []int
 	// Outputs has for each field of a result the place of the input that it repeats, or -1 if the process sends the value.
 	Outputs []int
+	// Typed says that it also holds for an input with typed fields.
+	Typed bool
 
 	inputs, width int
 }

@@ -128,7 +128,7 @@ func (r *Run) stamp(i int) acker.Stamp {
 	return r.Block.Stamps[i]
 }
 
-// Unblock replaces the runs of a batch between two workers by single tuples, for a receiver that takes no runs.
+// Unblock replaces the runs of a batch by single tuples. They must be runs of packed rows, as those between two workers are.
 func (b *Batch) Unblock() {
 	for i := range b.Runs {
 		b.Deliveries = slices.AppendSeq(b.Deliveries, b.Runs[i].singles)

@@ -8,6 +8,9 @@ import (
 
 // Queue holds the tuples that wait for one task. Many tasks put, one takes.
 type Queue struct {
+	// TakesRows says that the receiver takes runs of packed rows, although Outbox.TakesRuns is false for it. It is set before the queue is used.
+	TakesRows bool
+
 	ready chan struct{} // holds one element while there may be something to take
 	now   func() int64  // see Time; nil: times are not recorded
 

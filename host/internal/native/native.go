@@ -79,6 +79,9 @@ func Bolt(t *task.Task, bolt gstorm.Bolt) (_ func(context.Context) error, err er
 	if member, ok := bolt.(lockstep.Bolt); ok && t.Mailbox != nil {
 		return inLockstep(b.time, member)
 	}
+	if t.AnswersAtOnce {
+		t.TakeTypedRows()
+	}
 	b.useDirectSink()
 	return b.run, nil
 }

@@ -168,9 +168,11 @@ func (b *writerBolt) keepBatch() bool {
 func (b *writerBolt) keepPart(isRun bool) {
 	c := &b.cursor
 	kept, edges := c.Tuples, uint64(0)
-	if source, rows := c.PackedRows(); rows.More() && b.ConverterOf(source) == nil {
-		b.outbox.KeepRows(source, rows)
-		c.TakePart()
+	if source, rows := c.PackedRows(); rows.More() {
+		if source, rows, ok := b.ConvertRows(source, rows); ok {
+			b.outbox.KeepRows(source, rows)
+			c.TakePart()
+		}
 	}
 	for c.Next(&b.tuple) {
 		b.converted = b.tuple // the cursor relies on its own

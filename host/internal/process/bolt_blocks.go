@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/session"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 )
@@ -82,7 +83,7 @@ func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 	for i := range batch.Runs {
 		run, part := &batch.Runs[i], &w.parts[i]
 		types := s.ConverterOf(run.Source)
-		if p := w.projection.Load(); p != nil && types == nil && w.project(part, run, p) {
+		if p := w.projection.Load(); p != nil && w.project(part, run, p, types) {
 			continue
 		}
 		part.reset()
@@ -108,10 +109,12 @@ func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 func (e *encodedRun) reset() { *e = encodedRun{values: session.BlockValues{Text: e.values.Text[:0]}} }
 
 // project encodes only the fields of a run that the process reads, and reports whether it could. A single tuple becomes a block too, because
-// sources send one before each block, which would need a frame of its own.
-func (w *blockWriter) project(part *encodedRun, run *transfer.Run, p *session.Projection) bool {
+// sources send one before each block, which would need a frame of its own. types may be nil.
+func (w *blockWriter) project(part *encodedRun, run *transfer.Run, p *session.Projection, types *typed.Converter) bool {
 	all, stamps := run.Rows, []acker.Stamp{run.Lineage.Stamp()}
 	switch {
+	case types != nil && !p.Typed:
+		return false
 	case run.Block != nil:
 		stamps = run.Block.Stamps
 	case run.Tuples > 1 || run.Lineage.Traced() || all.JSON:
@@ -122,6 +125,12 @@ func (w *blockWriter) project(part *encodedRun, run *transfer.Run, p *session.Pr
 			return false
 		}
 		all = w.alone.Rows()
+	}
+	if types != nil {
+		var converted bool
+		if all, converted = types.Rows(all); !converted {
+			return false
+		}
 	}
 	part.reset()
 	for rows := all; rows.More(); {

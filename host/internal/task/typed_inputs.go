@@ -72,9 +72,13 @@ func (t *Task) ConverterOf(source *gstorm.Source) *typed.Converter {
 }
 
 // TakeQueued returns the next batch of the queue with the typed fields of its single tuples converted, or nil if there is none.
+// After TakeTypedRows its blocks are converted too.
 func (t *Task) TakeQueued() *transfer.Batch {
 	for {
 		batch := t.Queue.Take()
+		if batch != nil && t.Queue.TakesRows {
+			t.convertBlocks(batch)
+		}
 		if batch == nil || t.typed == nil || t.Convert(batch) != nil {
 			return batch
 		}
@@ -114,6 +118,32 @@ func (t *Task) Convert(batch *transfer.Batch) *transfer.Batch {
 
 // ConvertRuns lets a task in this process get runs although it has typed inputs. It then has to call ConvertOfRun. It is called before any task runs.
 func (t *Task) ConvertRuns() { t.Env.TakesRuns[t.ID] = t.handlesRuns() }
+
+// ConvertRows is typed.Converter.Rows for the packed rows of a source. It also returns the source with its types.
+func (t *Task) ConvertRows(source *gstorm.Source, rows packed.Rows) (_ *gstorm.Source, _ packed.Rows, ok bool) {
+	if t.ConverterOf(source) == nil {
+		return source, rows, true
+	}
+	from := t.typed.of(t.Component, source)
+	rows, ok = from.converter.Rows(rows)
+	return from.source, rows, ok
+}
+
+// TakeTypedRows lets a task in this process get blocks although it has typed inputs. TakeQueued converts them. It is called before any task runs.
+func (t *Task) TakeTypedRows() { t.Queue.TakesRows = t.typed != nil && t.handlesRuns() }
+
+// convertBlocks converts the runs of packed rows in a batch. If that fails for a row, it replaces all of them by single tuples.
+func (t *Task) convertBlocks(batch *transfer.Batch) {
+	runs := batch.OwnRuns()
+	for i := range runs {
+		source, rows, ok := t.ConvertRows(runs[i].Source, runs[i].Rows)
+		if !ok {
+			batch.Unblock()
+			return
+		}
+		runs[i].Source, runs[i].Rows = source, rows
+	}
+}
 
 // ConvertOfRun is Convert for one tuple of a run, in place. Its values are only valid until the next call. It returns false if it has
 // refused the tuple, in a new edge from the anchor of the run.

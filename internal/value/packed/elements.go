@@ -118,41 +118,6 @@ func AppendColumns(dst, row []byte) (_ []byte, ok bool) {
 	return dst[:len(dst)-1], len(rest) == 0
 }
 
-// Field is one packed value.
-type Field []byte
-
-// Split appends the values of a row, up to the first malformed one. They are parts of it.
-func Split(dst []Field, row []byte) []Field {
-	r := reader{row: row}
-	n, _ := r.begin() // 0 after an error
-	for range n {
-		from := r.at
-		r.at += shortText(row[from:])
-		if r.at == from && r.skip(0) != nil {
-			break
-		}
-		dst = append(dst, row[from:r.at])
-	}
-	return dst
-}
-
-// Elements returns the field as a list of one value.
-func (f Field) Elements() Elements { return Elements{Left: 1, r: reader{row: f}} }
-
-// SurvivesJSON reports whether the value is null, a boolean, a valid string or an integer, which are the same after they were parsed and written again.
-func (f Field) SurvivesJSON() bool {
-	switch f[0] {
-	case tagNil, tagFalse, tagTrue, tagInt64:
-		return true
-	case tagString:
-		_, size := binary.Uvarint(f[1:])
-		return utf8.Valid(f[1+size:])
-	case tagNumber:
-		return f[1] < 0x80 && string(f[2:]) != "-0" && !slices.ContainsFunc(f[2:], func(c byte) bool { return c == '.' || c > '9' })
-	}
-	return false
-}
-
 // AddScalars adds a row with the given values, and then the string last unless that is nil. For each nil among them it takes the next element
 // of a valid JSON array. text begins with the bracket or comma before these, and rest with the one after them.
 // ok is false, and the block is unchanged, if there is white space, or a

@@ -33,6 +33,17 @@ const FORMS = {
 };
 
 /**
+ * Tests for the usual values that need no conversion, by type. They take a fraction of its time.
+ * @type {Map<string, (value: any) => boolean>}
+ */
+const KEPT = new Map([
+  ['STRING', (value) => typeof value === 'string'],
+  ['BIGINT', (value) => Number.isSafeInteger(value) && !Object.is(value, -0)],
+  ['DOUBLE', (value) => Number.isFinite(value) && !Object.is(value, -0)],
+  ['BOOLEAN', (value) => typeof value === 'boolean'],
+]);
+
+/**
  * Returns a function that converts the values of a field. It throws an EmitError.
  * @param {string} field
  * @param {Type} type
@@ -55,7 +66,9 @@ function coercion(field, type) {
     };
   };
   const convert = converter(type, field, scalar, refuse);
+  const isKept = (typeof type === 'string' && KEPT.get(type)) || (() => false);
   return (value) => {
+    if (isKept(value)) return value;
     if (value === '' && typeof type !== 'string') return null;
     const received = wire.isPlain(value) ? value : wire.load(wire.dump([value], () => `field ${field}`))[0];
     return received === null || convert === undefined ? received : convert(received);

@@ -39,6 +39,18 @@ def field_cast(name: str, declared: Any, function: Any = None, keeps_objects: bo
     return checked
 
 
+def kept_condition(declared: Any, variable: str) -> str:
+    """Returns the source of a condition under which field_cast keeps the value of a variable. It takes much less time."""
+    if isinstance(declared, str) and declared in _BITS:
+        limit = 1 << _BITS[declared] - 1
+        return f"type({variable}) is int and {-limit} <= {variable} < {limit}"
+    if declared == "DOUBLE":
+        return f"type({variable}) is float and {variable} - {variable} == 0"
+    if declared in ("STRING", "BOOLEAN"):
+        return f"type({variable}) is {'str' if declared == 'STRING' else 'bool'}"
+    return f"{variable} is None"
+
+
 def _cast(declared: Any, keeps_objects: bool) -> Cast:
     if not isinstance(declared, str):
         return _container(declared, keeps_objects)

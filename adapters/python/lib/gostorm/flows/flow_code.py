@@ -190,7 +190,9 @@ def batch_of(steps: Sequence[Step], fields: Sequence[str], bolt: Any, names: dic
     *before, last = steps
     for step in before:
         code.add(step)
-    if last.kind == "flat_map" and len(last.names) == 1 and not code.loops and not last.planned_types and not last.record:
+    has_one_field = len(last.names) == 1 and not last.record
+    may_be_text = all(declared == "STRING" for declared in last.planned_types.values())
+    if last.kind == "flat_map" and has_one_field and may_be_text and not code.loops:
         code.add_texts(last)
     else:
         code.add(last)
@@ -477,11 +479,11 @@ class _Code:
 
     def _cast(self, step: Step, field: str, declared: Any, value: str, is_annotated: bool) -> str:
         """Adds the conversion of a value to a type, and returns the variable with the result."""
-        from gostorm.field_types.casting import field_cast
+        from gostorm.field_types.casting import field_cast, kept_condition
 
         result = self._variable()
         self.names[f"cast_{result}"] = field_cast(field, declared, step.function, keeps_objects=is_annotated)
-        self.line(f"{result} = cast_{result}({value})")
+        self.line(f"{result} = {value} if {kept_condition(declared, value)} else cast_{result}({value})")
         return result
 
     def _call(self, step: Step, function: str, *before: str) -> str:

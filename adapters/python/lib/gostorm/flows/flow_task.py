@@ -6,6 +6,7 @@ from gostorm.errors import EmitError
 from gostorm.flows.flow_code import BlockCode, batch_of
 from gostorm.protocol.block_results import Encoded
 from gostorm.runtime.block_task import BlockTask, rows_of
+from gostorm.stream import DEFAULT
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -28,12 +29,14 @@ class FlowTask(BlockTask):
         self._source: Any = None  # that of the current batch
         self._block: BlockCode | None = None
         self._projected: OutputStream | None = None  # has the fields that the results of projected blocks have
+        self._decode_projected: Callable[[list[Any]], list[Any]] | None = None
 
     def handle_block(self, message: dict[str, Any]) -> None:
-        code = self._block = self._block or self._block_code()
+        code = self._block = self._block or self._block_code(message)
         rows, source, count = rows_of(message), self.source(message), message["rows"]
         if code.projected and len(message["block"]) < count * source.arity:
-            return self.call_each(code.projected, rows, count)
+            decode = self._decode_projected
+            return self.call_each(code.projected, iter(decode(list(map(list, rows)))) if decode else rows, count)
         if source.is_typed:
             rows = iter(source.typed(list(map(list, rows))))
         return self.call_each(code.whole, rows, count)
@@ -42,14 +45,28 @@ class FlowTask(BlockTask):
         is_projected = self._projected is not None and len(values) == self._projected.arity
         return Encoded(self.collector.dump(values, self._projected if is_projected else None))
 
-    def _block_code(self) -> BlockCode:
+    def _block_code(self, message: dict[str, Any]) -> BlockCode:
         [fields, *_] = self.context.all_source_fields()
         names = {"results": self.results.rows, "fail": self.fail_row, "dump": self.dump}
         code = BlockCode(self.component.gostorm_steps, fields, self.component, names)
         if code.projected:
             self._projected = self.collector.part([at for at, place in enumerate(code.outputs) if place < 0])
-            self.session.send_text(f'{{"command":"projection","params":{{"reads":{code.reads},"outputs":{code.outputs}}}}}')
+            typed = "true" if self._projects_types(message, fields, code) else "false"
+            params = f'{{"reads":{code.reads},"outputs":{code.outputs},"typed":{typed}}}'
+            self.session.send_text(f'{{"command":"projection","params":{params}}}')
         return code
+
+    def _projects_types(self, message: dict[str, Any], fields: Sequence[str], code: BlockCode) -> bool:
+        """Reports whether the typed fields of the input can be projected, and prepares that. message: has a block."""
+        types = self.context.source_types(message.get("comp") or "", message.get("stream") or DEFAULT)
+        if not types or len(self.context.all_source_fields()) > 1:
+            return False
+        from gostorm.field_types.decoding import batch_decoder
+
+        self._decode_projected = batch_decoder([fields[place] for place in code.reads], types)
+        outputs, output_types = self.collector.fields() or (), self.context.output_types(DEFAULT)
+        repeated = [(fields[place], name) for place, name in zip(code.outputs, outputs) if place >= 0]
+        return all(types.get(field) == output_types.get(name) for field, name in repeated)
 
     def handle_batch(self, message: dict[str, Any]) -> None:
         """See BoltTask.handle_batch."""

@@ -50,7 +50,7 @@ module Gstorm
 
     # The Strings of a last flat_map are added as a whole while no point wants to see them.
     def loop_head(step, all, place)
-      makes_results = step.equal?(@last_step) && @loops.zero? && step.names.one? && step.types.empty?
+      makes_results = step.equal?(@last_step) && @loops.zero? && step.names.one? && step.types.values.all?("STRING")
       return super unless makes_results && @plain
 
       super.tap do |head|

@@ -198,7 +198,8 @@ module Gstorm
         check = object(element_check(step, name))
         @lines << "#{check} = nil if #{check}&.call(#{value})"
       end
-      @lines << "#{value} = #{object(Coercion.new(name, step.types[name], Position.of_method(step.block)))}.call(#{value})"
+      coercion = object(Coercion.new(name, step.types[name], Position.of_method(step.block)))
+      @lines << "#{value} = #{coercion}.call(#{value}) unless #{Coercion.keeps(step.types[name], value)}"
     end
 
     # Returns a lambda that warns of elements which the conversion of a field turns into strings. It returns true when it has.

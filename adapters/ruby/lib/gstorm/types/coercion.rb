@@ -16,6 +16,18 @@ module Gstorm
     KEEP_EMPTY = %w[STRING BYTES JSON ANY].freeze
     private_constant :BITS, :NUMBER, :BOOLEANS, :KEEP_EMPTY
 
+    # Returns the source of a condition under which call returns the value of a variable as it is. It takes a tenth of the time of that call.
+    def self.keeps(type, variable)
+      return "Integer === #{variable} && #{variable}.bit_length < #{BITS[type]}" if BITS.key?(type)
+
+      case type
+      when "STRING" then "#{variable}.instance_of?(String) && #{variable}.ascii_only?"
+      when "DOUBLE" then "Float === #{variable} && #{variable}.finite?"
+      when "BOOLEAN" then "true == #{variable} || false == #{variable}"
+      else "nil == #{variable}"
+      end
+    end
+
     # type: see Nested.converter. place: the Position of the step, for errors.
     def initialize(field, type, place)
       @field = field
