@@ -102,6 +102,9 @@ module Gstorm
     # The values in their wire forms, of which keys are made: see TypedTuple.
     alias gstorm_row values
 
+    # The values, of which those that nobody has read may still have their wire forms.
+    alias gstorm_as_read values
+
     # The source of the tuple.
     def component = gstorm_class.component
     def stream = gstorm_class.stream

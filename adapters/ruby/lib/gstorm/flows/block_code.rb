@@ -5,14 +5,17 @@ require "gstorm/flows/flow_code"
 module Gstorm
   # Makes the method gstorm_compute of the steps of a flow: see BlockTask. It has the lines of FlowCode in a loop over the rows.
   class BlockCode < FlowCode
+    # The types whose values are plain in their wire form.
+    ENCODED = /\A(DECIMAL|TIMESTAMP|DATE)/
+
     # plain: whether JSON can write plain values as they are. executor: whether each row runs in that of Rails.
-    def initialize(steps, fields, log, points, plain:, executor:)
+    def initialize(steps, fields, log, points, output_types, plain:, executor:)
       @plain = plain
       @points = points
       @executor = executor
       @width = fields.size
       @last_step = steps.last
-      super(steps, fields, log, points)
+      super(steps, fields, log, points, output_types)
     end
 
     def source
@@ -66,11 +69,14 @@ module Gstorm
       return @lines << "rows.push(#{@values.join(", ")})" << ("end\n" * @loops) << "add_all(rows, #{@values.size}, #{@plain})" unless @loops.zero?
 
       names = @values.map { |value| variable("r").tap { |name| @lines << "#{name} = #{value}" } }
+      names.zip(@fields) { |name, field| encode(name) if @plain && ENCODED.match?(@output_types[field].to_s) }
       checks = names.map { |name| "(String === #{name} ? #{name}.ascii_only? : Integer === #{name}) || Gstorm::WireValues.plain?(#{name})" }
       # A later call can change a String that an earlier one has returned.
       copies = names.zip(@values).map { |name, value| value.start_with?("t0.") ? name : "(String === #{name} ? #{name}.dup : #{name})" }
       @lines << "next @results.add([[#{names.join(", ")}]]) unless #{@plain} && (#{checks.join(") && (")})"
       @lines << "plain << #{copies.join(" << ")}" << "counts << 1"
     end
+
+    def encode(name) = @lines << "#{name} = Gstorm::StreamTypes.exact(#{name}) unless String === #{name}"
   end
 end

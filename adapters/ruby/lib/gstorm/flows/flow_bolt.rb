@@ -56,7 +56,7 @@ module Gstorm
       REPLACING.synchronize do
         next if singleton_class.method_defined?(:on_receive, false)
 
-        define(FlowCode.new(self.class.steps, tuple.gstorm_class.fields, log, @gstorm_points))
+        define(FlowCode.new(self.class.steps, tuple.gstorm_class.fields, log, @gstorm_points, output_types))
       end
       on_receive(tuple)
     end
@@ -72,11 +72,13 @@ module Gstorm
       require "gstorm/flows/block_code"
       steps = self.class.steps
       fields = @gstorm_context.input_fields.first
-      define(BlockCode.new(steps, fields, log, @gstorm_points, plain: @gstorm_collector.plain?, executor: @gstorm_executor))
+      define(BlockCode.new(steps, fields, log, @gstorm_points, output_types, plain: @gstorm_collector.plain?, executor: @gstorm_executor))
       @results = BlockResults.new(outbox, steps.last.fields.size) { |values| @gstorm_collector.dump_values(values) }
     end
 
     private
+
+    def output_types = @gstorm_context.output_types(Outputs::DEFAULT)
 
     def define(code)
       code.objects.each { |name, object| instance_variable_set(name, object) }

@@ -38,8 +38,10 @@ module Gstorm
     attr_reader :objects
 
     # fields: those of the tuples that come. log: gets the warnings. points: those of a StepMeter, or none.
-    def initialize(steps, fields, log, points)
+    # output_types: by field, if the results go to gstorm.
+    def initialize(steps, fields, log, points, output_types = {})
       @log = log
+      @output_types = output_types
       @objects = {}
       @only_counting = {} # what replaces the lines that use a point, while none wants to see a row
       @lines = ["rows = []"]
@@ -54,6 +56,7 @@ module Gstorm
         add(step)
         count(points[at + 1])
       end
+      pass_on_undecoded
       finish
     end
 
@@ -69,6 +72,11 @@ module Gstorm
     def no_result = "return"
 
     def finish = @lines << "rows << #{@values.size == 1 ? @values[0] : row}" << ("end\n" * @loops) << "rows unless rows.empty?"
+
+    # A typed field that no step has read leaves in its wire form, because decoding and encoding a Time take longer than all else.
+    def pass_on_undecoded
+      @values = @values.zip(@fields).map { |value, name| @output_types.key?(name) ? value.sub("t0.gstorm_values", "t0.gstorm_as_read") : value }
+    end
 
     def row = "[#{@values.join(", ")}]"
 

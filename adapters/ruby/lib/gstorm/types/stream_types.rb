@@ -15,6 +15,7 @@ module Gstorm
     # Returns the wire form of a decimal, time or date, at any depth of a value. Unlike WireValues, it keeps the fraction of a DateTime.
     def self.exact(value)
       return value.to_s("F") if WireValues.decimal?(value) # as below, but faster
+      return Times.text(value) if Time === value
 
       Nested.map(value) do |part|
         case WireValues::CLASS.bind_call(part).name
