@@ -13,6 +13,7 @@ type batch struct {
 		Tuples       [][]json.RawMessage
 	}
 	Position    json.RawMessage
+	Shapes      [][]json.RawMessage
 	Puts        [][]json.RawMessage
 	Timers      [][]json.RawMessage
 	Fails, Acks []json.RawMessage
@@ -25,6 +26,9 @@ func unpack(frame []byte, kind string, states *memory) ([][]byte, error) {
 	var b batch
 	if json.Unmarshal(frame, &b) != nil || b.Command != "batch" {
 		return [][]byte{frame}, nil
+	}
+	if err := b.expand(); err != nil {
+		return nil, fmt.Errorf("%w: %s", err, cut(string(frame)))
 	}
 	head := "anchors"
 	if kind == Spout {

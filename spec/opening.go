@@ -56,9 +56,9 @@ func batchFeatures(kind string, hasState bool) []string {
 	case kind == Spout:
 		return []string{"batch", "position"}
 	case hasState:
-		return []string{"batch", "state"}
+		return []string{"batch", "columns", "state", "records"}
 	}
-	return []string{"batch", "flush"}
+	return []string{"batch", "columns", "flush"}
 }
 
 // handshake makes the first message for a component that stands here.
@@ -181,7 +181,7 @@ func (p *player) openAsComponent() error {
 
 func (p *player) pidMessage() string {
 	if p.c.Batches {
-		return fmt.Sprintf(`{"pid":%d,"gstorm":{"v":1,"features":["batch"]}}`, p.pid)
+		return fmt.Sprintf(`{"pid":%d,"gstorm":{"v":1,"features":["batch","columns"]}}`, p.pid)
 	}
 	return fmt.Sprintf(`{"pid":%d}`, p.pid)
 }

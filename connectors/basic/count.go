@@ -18,7 +18,6 @@ import (
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/value/box"
-	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -70,7 +69,6 @@ type countBolt struct {
 	// scratch memory
 	result []any
 	places []int // of the fields by
-	key    []byte
 	texts  [][]byte
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
@@ -144,7 +142,8 @@ func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, 
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	hasKeyInOrder := slices.Equal(b.by, b.keys.Fields) && !slices.Contains(b.places, -1)
-	if !hasKeyInOrder || b.ticks || b.stored.Rounds() || b.counts.HasSpilled() {
+	findsKeysInMemory := !b.stored.Rounds() && !b.counts.HasSpilled()
+	if !hasKeyInOrder || !findsKeysInMemory || b.ticks {
 		return 0
 	}
 	for ; n < most && rows.More(); n++ {
@@ -162,21 +161,22 @@ func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, 
 	return n
 }
 
-// known sets texts to the key of a packed row, and returns its count. It returns nil if it has none, or the key is not one of plain strings.
+// known returns the count of a packed row's key, and sets texts to the values of that key. It returns nil if the key has no count yet, or
+// does not consist of plain strings.
 func (b *countBolt) known(row []byte) *keyed.Item[group] {
-	b.key, b.texts = append(b.key[:0], '['), b.texts[:0]
-	for i, place := range b.places {
+	b.texts = b.texts[:0]
+	for _, place := range b.places {
 		text, isString := packed.String(row, place)
-		if !isString || jsontext.Plain(text) != len(text) {
+		if !isString {
 			return nil
 		}
-		if i > 0 {
-			b.key = append(b.key, ',')
-		}
-		b.key, b.texts = append(append(append(b.key, '"'), text...), '"'), append(b.texts, text)
+		b.texts = append(b.texts, text)
 	}
-	b.key = append(b.key, ']')
-	return b.counts.Get(box.View(b.key))
+	key, arePlain := b.keys.OfTexts(b.texts)
+	if !arePlain {
+		return nil
+	}
+	return b.counts.Get(box.View(key))
 }
 
 func (b *countBolt) count(key string, t *gstorm.Tuple) (_ *group, err error) {

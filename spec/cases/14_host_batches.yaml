@@ -12,6 +12,19 @@
     - send: '{"command":"batch","emits":[{"tuples":[[${a},["x"],["x2"]],[[${a}],["y"]]]},{"stream":"two","tuples":[[${a},["p",1.0]]]},{"stream":"straight","task":2,"tuples":[[null,["z"]]]}],"acks":[[${a},${a}]]}'
   outcome: {sink: ['["x"]', '["x2"]', '["y"]', '["p",1.0]', '["z"]'], told: [ack 1]}
 
+- id: host-batch-columns
+  checks: [78]
+  title: each value of a column is a tuple, in its place among the others
+  why: Interpreters write one flat list faster than a list for each tuple.
+  kind: bolt
+  side: host
+  batches: true
+  source: ['["a"]']
+  steps:
+    - expect: '{"first":"$=a"}'
+    - send: '{"command":"batch","emits":[{"tuples":[[${a},["w"],1,["x",2,["y"]],["z"]]]}],"acks":[${a}]}'
+  outcome: {sink: ['["w"]', '["x"]', '[2]', '[["y"]]', '["z"]'], told: [ack 1]}
+
 - id: host-batch-order
   checks: [78]
   title: of one frame the emits come first, then the fails, then the acks, in whatever order its keys are

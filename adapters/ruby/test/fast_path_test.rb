@@ -15,7 +15,9 @@ class FastPathTest < Minitest::Test
     ":symbol", "['a', :b]", "t", "t.values", "Time.at(0, in: 'UTC')", "Object.new", "[t.word].freeze", "'x'.dup.freeze", "Text.new('sub')", "Set[1]",
     "\"caf\\u00e9 \\u{1F600} \\u2028\"", "\"caf\\xE9\"", "\"caf\\xE9\".b", "\"caf\\xC3\\xA9\".b", "\"caf\\u00e9\".encode('ISO-8859-1')",
     "\"caf\\u00e9\".encode('UTF-16LE')", "'abc'.dup.force_encoding('UTF-16LE')", "%(\"quoted\" \\\\ \\n\\t\\0\\x1f\\x7f/</script>)", "'x' * 70_000",
-    "Array.new(300) { |i| [i.to_s] }", "[['a'], ['b'], :c]", "%w[a b]", "['a', '\"],[\"']", "%w[a \\\\]", "['a', \"caf\\u00e9\"]", "['a', Text.new('sub')]"
+    "Array.new(300) { |i| [i.to_s] }", "[['a'], ['b'], :c]", "%w[a b]", "['a', '\"],[\"']", "%w[a \\\\]", "['a', \"caf\\u00e9\"]", "['a', Text.new('sub')]",
+    *["['c']", "[:c]", "[1]", "[nil]", "[['c']]", "[]", "['c', 'd']", "'c'", "[Time.at(0, in: 'UTC')]", "[Text.new('sub')]", "[\"caf\\u00e9 \\\"\"]", "[\"caf\\xE9\"]",
+      "[\"caf\\xE9\".b]", "[\"caf\\u00e9\".encode('ISO-8859-1')]"].map { |last| "[['a'], ['b'], #{last}]" }
   ].freeze
 
   # Other statements in handlers.

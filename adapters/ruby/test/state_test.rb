@@ -246,6 +246,21 @@ class StateTest < Minitest::Test
     end
   end
 
+  def test_another_thread_gets_no_state_that_the_handler_has_read
+    bolt("state(:n) { 0 }\non_receive { |t| self.n += 1; t.item == 'late' ? Thread.new { n }.value : n }") do |states|
+      states.handle(%w[a early], %w[a early])
+      states.handle(%w[a late]) { states.errors.any? }
+      assert_match(/state can only be used in on_receive/, states.errors.first)
+    end
+  end
+
+  def test_an_emitted_key_keeps_the_value_that_it_had
+    bolt("state(:n) { 0 }\non_receive { |t| emit t.user; t.user << '!'; emit t.user }") do |states|
+      states.handle(%w[a 1], %w[a 2])
+      assert_equal %w[a a! a a!], states.emitted.flatten
+    end
+  end
+
   def test_keys
     { ["user"] => [[1], 1], %w[user item] => [[1, "x"], [1, "x"]], [] => [[], []] }.each do |fields, (wire, key)|
       bolt("state(:n) { 0 }\non_receive { self.n += 1; key.inspect }", key: fields) do |states|

@@ -24,8 +24,17 @@ type rowMapper interface {
 	MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) int
 }
 
-// mostUnmapped is how often in a row a rowMapper may take no row. Then it is not asked until the next measured tuple.
-const mostUnmapped = 4
+// mostRefusals is how often in a row a rowMapper may take no row. Then it is not asked until the next measured tuple.
+const mostRefusals = 4
+
+// mapping is what a task needs for a rowMapper.
+type mapping struct {
+	bolt     rowMapper   // nil: the bolt is none, or emits no blocks
+	rows     packed.Rows // of the current call; a local variable would be allocated
+	refusals int
+}
+
+func (m *mapping) isWorthAsking() bool { return m.bolt != nil && m.refusals < mostRefusals }
 
 // blockBytes is the size at which the block of a rowBolt is sent.
 const blockBytes = 30 << 10
@@ -35,7 +44,7 @@ func (b *nativeBolt) offerRows() {
 	if bolt, can := b.bolt.(rowBolt); can && b.Env.Checkpoints != nil && b.AnsweredAtOnce() && (b.time == nil || b.time.shared != nil) {
 		b.results, b.sink.whole.on = transfer.NewBlock(), false // a call that fails has emitted nothing
 		bolt.EmitBy(b.emitRow)
-		b.mapper, _ = b.bolt.(rowMapper)
+		b.mapping.bolt, _ = b.bolt.(rowMapper)
 	}
 }
 
@@ -45,12 +54,12 @@ func (b *nativeBolt) mapRows() {
 	if !rows.More() || b.Redeliveries.Blocking() {
 		return
 	}
-	r := b.results
-	b.mapped = rows // a local variable would be allocated
-	n := b.mapper.MapRows(source, &b.mapped, min(b.untimed, tree.MostShared-r.Len()), &r.Block)
-	r.Stamps = b.cursor.TakeRows(n, b.mapped, r.Stamps)
-	if b.unmapped++; n > 0 {
-		b.unmapped = 0
+	r, m := b.results, &b.mapping
+	m.rows = rows
+	n := m.bolt.MapRows(source, &m.rows, min(b.untimed, tree.MostShared-r.Len()), &r.Block)
+	r.Stamps = b.cursor.TakeRows(n, m.rows, r.Stamps)
+	if m.refusals++; n > 0 {
+		m.refusals = 0
 	}
 	b.untimed -= n
 	b.part.acked += n

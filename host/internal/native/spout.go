@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
+	"github.com/gstorm/gstorm/host/internal/backfill"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/route"
@@ -26,15 +27,15 @@ type nativeSpout struct {
 	sink  nativeSpoutSink
 	out   *gstorm.SpoutCollector
 
-	backfill *backfill    // nil: the spout reads no archive first
-	shared   *tree.Shared // nil: the tuples of a turn share no tree
-	blocks   *spoutBlocks // nil: it sends single tuples
+	backfill *backfill.Progress // nil: the spout reads no archive first
+	shared   *tree.Shared       // nil: the tuples of a turn share no tree
+	blocks   *spoutBlocks       // nil: it sends single tuples
 }
 
 func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nativeSpout {
 	s := &nativeSpout{Task: t, loop: loop, spout: spout}
 	if b, ok := spout.(gstorm.Backfiller); ok {
-		s.backfill = &backfill{task: t, spout: b}
+		s.backfill = backfill.Of(t, b)
 	}
 	_, loop.AcksAtEnd = spout.(answerer)
 	if counter, ok := spout.(checkpointCounter); ok && t.Env.Checkpoints != nil {
@@ -84,7 +85,7 @@ func (s *nativeSpout) run(ctx context.Context) error {
 		s.blocks = newSpoutBlocks(s)
 	}
 	s.Enter(task.Running)
-	s.backfill.publish()
+	s.backfill.Publish()
 	s.warnOfVolatileData()
 	if err := s.loop.Run(ctx, s); err != nil {
 		if ctx.Err() != nil {
@@ -142,7 +143,7 @@ func (s *nativeSpout) Next(ctx context.Context, n int) (emitted, finished bool, 
 	err = guard.Call(func() error {
 		err := s.turn(ctx, n)
 		s.loop.Time.Advance()
-		s.backfill.publish()
+		s.backfill.Publish()
 		return err
 	})
 	finished = errors.Is(err, gstorm.ErrFinished)

@@ -261,7 +261,8 @@ func (m *Memory) IsEmpty() bool {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
 	hasSpilled := func(name string) bool { return m.Table.State(name).HasSpilled() }
-	return m.Table != nil && m.Table.Len() == 0 && m.Collections == nil && !slices.ContainsFunc(m.Names, hasSpilled)
+	hasNoneInMemory := m.Table != nil && m.Table.Len() == 0 && m.Collections == nil
+	return hasNoneInMemory && !slices.ContainsFunc(m.Names, hasSpilled)
 }
 
 // smallValue is the size below which the limit in keys is enough for a cache, so that Put need not look up the former value.

@@ -52,6 +52,22 @@ func (r *Reader) Read(t *gstorm.Tuple) ([]byte, error) {
 	return r.text, nil
 }
 
+// OfTexts is Read for the strings that are the values of a key. arePlain is false if one of them needs escapes; then the caller has to use Read.
+func (r *Reader) OfTexts(texts [][]byte) (key []byte, arePlain bool) {
+	key = append(r.text[:0], '[')
+	for i, text := range texts {
+		if jsontext.Plain(text) != len(text) {
+			return nil, false
+		}
+		if i > 0 {
+			key = append(key, ',')
+		}
+		key = append(append(append(key, '"'), text...), '"')
+	}
+	r.text = append(key, ']')
+	return r.text, true
+}
+
 // plainText returns a field of a packed tuple without decoding it, if it is a string that needs no escapes.
 func plainText(t *gstorm.Tuple, field string) (text []byte, ok bool) {
 	if t.Packed == nil || t.Values != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -38,6 +39,7 @@ func convert(t fataler, typeText, text string, form typed.Form) (string, error) 
 	if other := c.Tuple(&asValues); fmt.Sprint(err) != fmt.Sprint(other) {
 		t.Fatalf("%s as %s: the text gives %v, and the values %v", text, typeText, err, other)
 	}
+	checkRows(t, c, values, asValues.Values, err)
 	if err != nil {
 		return "", err
 	}
@@ -51,6 +53,29 @@ func convert(t fataler, typeText, text string, form typed.Form) (string, error) 
 		t.Fatalf("%s as %s: %s becomes %s, %v", text, typeText, asText.JSON, again.JSON, err)
 	}
 	return result, nil
+}
+
+// checkRows checks that packed rows of some values are converted as a tuple is, or refused. A canonical row is before and behind them.
+func checkRows(t fataler, c *typed.Converter, given, want []any, refusal error) {
+	blockOf := func(values []any) packed.Rows {
+		var block packed.Block
+		for _, row := range [][]any{{"a", nil, 1}, values, {"b", nil, 2}, values} {
+			if err := block.Add(row); err != nil {
+				t.Fatalf("%v: %v", row, err)
+			}
+		}
+		return block.Rows()
+	}
+	_, isList := given[1].([]any)
+	_, isObject := given[1].(map[string]any)
+	_, isBytes := given[1].([]byte)
+	rows, ok := c.Rows(blockOf(given))
+	if wantOK := refusal == nil && !isList && !isObject && !isBytes; ok != wantOK {
+		t.Fatalf("%v: Rows returns %v, and Tuple %v", given[1], ok, refusal)
+	}
+	if ok && string(rows.Bytes) != string(blockOf(want).Bytes) {
+		t.Fatalf("%v: the rows become %q, and the tuple %v", given[1], rows.Bytes, want[1])
+	}
 }
 
 func sameValue(a, b string) bool {

@@ -43,7 +43,7 @@ class KeyCache {
   #next = 0;
   /** @type {Set<string>} */
   #forgotten = new Set(); // keys as JSON texts
-  #hostWasEmpty = false; // without a dropped key, the host then has none that is not here
+  #hostWasEmpty = false; // at its last answer; then it has only keys that are here too, until one is dropped here
   #hasDropped = false;
 
   /**

@@ -26,7 +26,8 @@ module Gstorm
       @older = {} # those that were not used since the last eviction; no id is in both
       @evictions = 0
       @last_number = 0 # see KeySlots::NUMBER
-      @host_was_empty = @has_dropped = false # without a dropped key, the host then has none that is not here
+      @host_was_empty = false # at its last answer; then it has only keys that are here too, until one is dropped here
+      @has_dropped = false
       @fields = {}
     end
 
