@@ -28,7 +28,7 @@ module Gstorm
 
     # It has an element from just before other code than the library's first starts a thread. Until then, a fast path need not check in which
     # thread it runs. An Array is the cheapest flag that Ruby can read.
-    OTHER_THREADS = [] # rubocop:disable Style/MutableConstant -- see above
+    OTHER_THREADS = []
 
     @lock = Mutex.new
     @workers = {}.compare_by_identity

@@ -50,6 +50,7 @@ module Gstorm
       elsif @awaits_false && !output.nil?
         return false
       end
+
       tuple.gstorm_settled = true
       @outbox.answer(id, text)
       true
