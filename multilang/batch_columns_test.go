@@ -27,7 +27,7 @@ func TestTheTuplesOfAColumnOutliveTheirFrame(t *testing.T) {
 	frame := func(word string) string {
 		return `{"command":"batch","emits":[{"tuples":[[17,1,["` + word + `","b"],["c"]]]}]}` + "\nend\n"
 	}
-	reader := NewReader(strings.NewReader(frame("a") + frame("x")), ReaderOptions{})
+	reader := NewReader(strings.NewReader(frame("a")+frame("x")), ReaderOptions{})
 	reader.Batches()
 	reader.Runs()
 	var runs [][]byte
