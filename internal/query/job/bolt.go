@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -245,9 +246,27 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 		}
 		q.places, q.keyPlaces = append(q.places, places), append(q.keyPlaces, requiredKeyPlace(in))
 		q.captured = append(q.captured, captured.FieldsOf(q.sources[i].Fields))
-		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.sources[i].Types, nil, true))
+		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.checkedTypes(in, q.sources[i].Types), nil, true))
 	}
 	return nil
+}
+
+// checkedTypes returns those of an input's types whose columns the query reads. Other columns are not decoded from blocks, so they must
+// not fail a single tuple either.
+func (q *query) checkedTypes(in planner.Input, types gstorm.Types) gstorm.Types {
+	checked := maps.Clone(types)
+	for column, name := range inputFields(in) {
+		if in.Table != nil && !q.decodes(in, column) {
+			delete(checked, name)
+		}
+	}
+	return checked
+}
+
+// decodes reports whether the query needs the value at a place of inputFields. in has a Table.
+func (q *query) decodes(in planner.Input, column int) bool {
+	isOperation := in.Table.Changes && column == len(inputFields(in))-1
+	return isOperation || q.plan.Reads(in.Table, column)
 }
 
 // EmitBy has the query pass its results to a function that keeps nothing of them. They can then share memory with the tuples, and with each other.
@@ -267,7 +286,7 @@ func (q *query) borrow() {
 		}
 		wanted := make([]bool, len(q.sources[i].Fields))
 		for column, place := range q.places[i] {
-			if operation := in.Table.Changes && column == len(q.places[i])-1; place >= 0 && (operation || q.plan.Reads(in.Table, column)) {
+			if place >= 0 && q.decodes(in, column) {
 				wanted[place] = true
 			}
 		}

@@ -105,6 +105,9 @@ module Gstorm
     # The values, of which those that nobody has read may still have their wire forms.
     alias gstorm_as_read values
 
+    # The value at a place; that of a typed decimal in its wire form, unless it was replaced.
+    def gstorm_digits(place) = @values[place]
+
     # The source of the tuple.
     def component = gstorm_class.component
     def stream = gstorm_class.stream

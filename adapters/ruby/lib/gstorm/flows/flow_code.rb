@@ -74,8 +74,15 @@ module Gstorm
     def finish = @lines << "rows << #{@values.size == 1 ? @values[0] : row}" << ("end\n" * @loops) << "rows unless rows.empty?"
 
     # A typed field that no step has read leaves in its wire form, because decoding and encoding a Time take longer than all else.
+    # A decimal does so unless a step has replaced it, because a BigDecimal would lose its trailing zeros.
     def pass_on_undecoded
-      @values = @values.zip(@fields).map { |value, name| @output_types.key?(name) ? value.sub("t0.gstorm_values", "t0.gstorm_as_read") : value }
+      @values = @values.zip(@fields).map do |value, name|
+        type = @output_types[name]
+        place = value[/\At0\.gstorm_values\[(\d+)\]\z/, 1]
+        next value unless place && type.is_a?(String)
+
+        type.start_with?("DECIMAL") ? "t0.gstorm_digits(#{place})" : "t0.gstorm_as_read[#{place}]"
+      end
     end
 
     def row = "[#{@values.join(", ")}]"

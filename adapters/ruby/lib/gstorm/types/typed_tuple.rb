@@ -57,6 +57,12 @@ module Gstorm
       @values = [*row]
     end
 
+    def gstorm_digits(place)
+      value = @values[place]
+      text = @gstorm_row[place]
+      WireValues.decimal?(value) && text.is_a?(String) && value == BigDecimal(text, exception: false) ? text : value
+    end
+
     # These two are written out, because flows call them for each tuple and forwarded arguments are slow.
     def gstorm_values
       gstorm_decode
