@@ -70,7 +70,7 @@ module Gstorm
     end
 
     # Returns the lambda that adds the results for rows of one argument. It calls a method at the top of a file by its name, which takes a
-    # fifth of the time of Method#call.
+    # quarter of the time of Method#call.
     def loop_over_one_argument
       is_top_method = @function.is_a?(Method) && MAIN.equal?(@function.receiver) && @function.name.match?(/\A[a-z_]\w*[?!]?\z/)
       MAIN.instance_eval(<<~RUBY, __FILE__, __LINE__ + 1)

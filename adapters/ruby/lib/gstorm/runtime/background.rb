@@ -26,7 +26,7 @@ module Gstorm
     # The maximum time in seconds until the threads of on_init wait for work.
     START_SECS = 0.1
 
-    # It has an element from just before other code than the library's first starts a thread. Until then, a fast path need not check in which
+    # Gets an element before code outside the library starts its first thread. While it is empty, a fast path need not check in which
     # thread it runs. An Array is the cheapest flag that Ruby can read.
     OTHER_THREADS = []
 

@@ -83,12 +83,17 @@ module Gstorm
 
     # Returns the output of a handler as TupleTexts has it, or nil if it needs a conversion or a check.
     def result_text(id, output, each)
-      return (column_text(id, output) if @sends_columns && output.is_a?(Array)) if each
-      return (rows_text(id, [[output]]) unless @awaits_true && true == output) unless output.is_a?(Array)
-      return rows_text(id, [output]) unless output[0].is_a?(Array)
-
-      column = WireValues.only_column(output) if @sends_columns && output.size >= MIN_COLUMN && output[0][0].is_a?(String)
-      column && column_text(id, column) || rows_text(id, output)
+      if !output.is_a?(Array)
+        is_first_true = @awaits_true && true == output
+        rows_text(id, [[output]]) unless each || is_first_true
+      elsif each
+        column_text(id, output) if @sends_columns
+      elsif output[0].is_a?(Array)
+        column = WireValues.only_column(output) if @sends_columns && output.size >= MIN_COLUMN && output[0][0].is_a?(String)
+        column && column_text(id, column) || rows_text(id, output)
+      else
+        rows_text(id, [output])
+      end
     end
 
     def column_text(id, values)

@@ -16,7 +16,7 @@ module Gstorm
     KEEP_EMPTY = %w[STRING BYTES JSON ANY].freeze
     private_constant :BITS, :NUMBER, :BOOLEANS, :KEEP_EMPTY
 
-    # Returns the source of a condition under which call returns the value of a variable as it is. It takes a tenth of the time of that call.
+    # Returns the source of a condition under which call returns the value of a variable as it is. It is much faster than that call.
     def self.keeps(type, variable)
       return "Integer === #{variable} && #{variable}.bit_length < #{BITS[type]}" if BITS.key?(type)
 
