@@ -83,7 +83,14 @@ func Decode(memory []byte, text string) (content []byte, ok bool) {
 	}
 	size, padding := len(text)/4*3, 0
 	var all uint32
-	for to := memory; len(text) >= 4; text, to = text[4:], to[3:] {
+	to := memory
+	for ; len(text) > 8 && len(to) >= 8; text, to = text[8:], to[6:] { // these groups have no padding
+		first := sextets[0][text[0]] | sextets[1][text[1]] | sextets[2][text[2]] | sextets[3][text[3]]
+		second := sextets[0][text[4]] | sextets[1][text[5]] | sextets[2][text[6]] | sextets[3][text[7]]
+		binary.BigEndian.PutUint64(to, uint64(first)<<32|uint64(second)<<8)
+		all |= first | second
+	}
+	for ; len(text) >= 4; text, to = text[4:], to[3:] {
 		third, fourth := text[2], text[3]
 		if len(text) == 4 && fourth == '=' {
 			fourth, padding = 'A', 1

@@ -23,6 +23,26 @@ func TestStringsAreThoseOfEncodingJSON(t *testing.T) {
 	}
 }
 
+func TestDecodeReadsWhatAppendWrites(t *testing.T) {
+	content := make([]byte, 100)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
+	for n := range content {
+		quoted := base64text.Append(nil, content[:n])
+		text := quoted[1 : len(quoted)-1]
+		memory := make([]byte, base64text.Room(len(text)))
+		if got, ok := base64text.Decode(memory, string(text)); !ok || string(got) != string(content[:n]) {
+			t.Fatalf("%s gives %x, %t", text, got, ok)
+		}
+		for i, c := range text {
+			text[i] = '*'
+			if _, ok := base64text.Decode(memory, string(text)); ok {
+				t.Fatalf("%s is accepted", text)
+			}
+			text[i] = c
+		}
+	}
+}
+
 func TestDecodeAgreesWithEncodingBase64(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 20000 {

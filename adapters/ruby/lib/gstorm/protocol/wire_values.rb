@@ -67,14 +67,6 @@ module Gstorm
       true
     end
 
-    # Returns the values of rows that have one value each, or nil. For more than a few rows that is the fastest check of their sizes.
-    def only_column(rows)
-      columns = rows.transpose
-      columns[0] if columns.size == 1
-    rescue IndexError, TypeError
-      nil
-    end
-
     # Whether all values but the first are plain.
     def plain_rest?(row)
       i = row.size

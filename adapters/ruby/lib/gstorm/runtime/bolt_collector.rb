@@ -46,7 +46,8 @@ module Gstorm
       return false if tuple.gstorm_settled
 
       if output
-        text = result_text(id, output, each) or return false
+        text = column_text(id, output, each) if @sends_columns && output.is_a?(Array)
+        text ||= result_text(id, output, each) or return false
       elsif @awaits_false && !output.nil?
         return false
       end
@@ -83,21 +84,25 @@ module Gstorm
 
     # Returns the output of a handler as TupleTexts has it, or nil if it needs a conversion or a check.
     def result_text(id, output, each)
-      if !output.is_a?(Array)
-        is_first_true = @awaits_true && true == output
-        rows_text(id, [[output]]) unless each || is_first_true
-      elsif each
-        column_text(id, output) if @sends_columns
-      elsif output[0].is_a?(Array)
-        column = WireValues.only_column(output) if @sends_columns && output.size >= MIN_COLUMN && output[0][0].is_a?(String)
-        column && column_text(id, column) || rows_text(id, output)
-      else
-        rows_text(id, [output])
-      end
+      return if each
+      return rows_text(id, output[0].is_a?(Array) ? output : [output]) if output.is_a?(Array)
+
+      is_first_true = @awaits_true && true == output
+      rows_text(id, [[output]]) unless is_first_true
     end
 
-    def column_text(id, values)
-      WireValues.text_with_strings([id, 1, values], values) if !values.empty? && values.size <= MAX_ROWS
+    # Like result_text, for an Array of tuples that have one String each. It is one method, because a split spends much of its time here.
+    def column_text(id, output, each)
+      column = output
+      unless each
+        return unless output.size >= MIN_COLUMN && output[0].is_a?(Array) && output[0][0].is_a?(String)
+
+        column, other_column = output.transpose # the fastest check that all rows have the same size
+        return if other_column
+      end
+      WireValues.text_with_strings([id, 1, column], column) if !column.empty? && column.size <= MAX_ROWS
+    rescue IndexError, TypeError
+      nil
     end
 
     def rows_text(id, rows)
