@@ -68,6 +68,9 @@ func linesDefinition() catalog.Definition {
 		Example: "{path: logs/*.log, follow: true}",
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			limits, wrong := line.NewLimits(v)
+			if !v.Bool("position") && !v.Has("regex") {
+				limits = limits.OfPlainLines()
+			}
 			from, err := readFiles(v, limits)
 			by, outline := line.Plain(v.Bool("position"))
 			var unclear error

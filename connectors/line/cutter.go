@@ -39,6 +39,9 @@ func CutPrefix(name string, from io.Reader, l Limits, end int64) Cutter {
 	if l.table != nil {
 		return newTable(lines)
 	}
+	if l.plain {
+		return newPlainLines(lines)
+	}
 	return lines
 }
 

@@ -26,6 +26,8 @@ func Unfinished(c Cutter) bool {
 		return len(c.text) > 0 && !c.rest || c.rejected != nil
 	case *table:
 		return !c.failed && (len(c.row) > 0 || Unfinished(c.lines))
+	case *plainLines:
+		return Unfinished(c.Splitter)
 	case *Splitter:
 		return c.read > c.start || c.read == 0 && c.Consumed() == 1 // one byte does not show the encoding
 	}

@@ -45,6 +45,7 @@ type Limits struct {
 	keys     []string      // those that are taken from them
 	absent   *absent.Watch // of keys
 	reuse    bool          // see Reusing
+	plain    bool          // see OfPlainLines
 	table    *columns      // the text is a table in CSV; nil: it is none
 	buffer   int           // how much is read at a time
 	chunk    int           // see packer.chunkSize
@@ -97,6 +98,12 @@ func (l Limits) InEncoding(name string) (_ Limits, err error) {
 func (l Limits) OfJSON(v catalog.Values) Limits {
 	l.json, l.fields, l.keys = true, v.Has("fields"), v.Texts("fields")
 	l.absent = absent.New(l.keys)
+	return l
+}
+
+// OfPlainLines returns the limits for a reader whose tuples have a line's text as their only value. Its Cutter is a Packer.
+func (l Limits) OfPlainLines() Limits {
+	l.plain = true
 	return l
 }
 

@@ -47,6 +47,8 @@ func readAll(t *testing.T, text string, l Limits, most func() int) (records []st
 		}
 		if l.json {
 			record.Values, record.Err = parse(record, l.keys)
+		} else if l.plain {
+			record.Values = []any{record.Text}
 		}
 		records = append(records, fmt.Sprintf("%d %#v %v to %d.", record.Number, record.Values, record.Err, record.End))
 	}
@@ -72,6 +74,7 @@ func TestBlocksChangeNoRecord(t *testing.T) {
 			"", "no", `{"n":1`, `{"n":1} {"n":2}`, "[\n{\"n\":1}\n,\n{\"n\":2}\n]", "{\"name\":\n{\"n\":3}\n}", byteOrderMark + `{"n":4}`,
 			` {"n":5} `, "{\"n\":6,\"name\":\"\xff\"}", `{"n":7,"name":"` + long + `"}`, `{"name":"a\nb"}`,
 		}},
+		{plain.OfPlainLines(), "", "é %d", []string{"", " ", "\r", "a\rb", "a\r\r", byteOrderMark + "a", "\xff", "\x00", long, long + "x", long[1:] + "\r"}},
 		{table, "name,n,other\n", "é,%d,x", []string{
 			"", ",,", "name,n,other", "a,1", "a,1,x,,", "a,one,x", "a,,x", ",0,", "a,000,x", ` "a ""b""" , 0.0 ,x`, "\"a\nb,5,x\nc\",0,x", `"open,1,x`,
 			byteOrderMark + "a,0,x", "\xff,1,x", long + ",1,x", "'=1,0,x", "Total,SUM,", "Total,SUM,", "Total,SUM,",

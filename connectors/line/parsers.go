@@ -58,14 +58,51 @@ func (p *objectParser) parse(to *packed.Block, text []byte) (size, line int) {
 func (*objectParser) accept(int) {}
 func (*objectParser) reset()     {}
 
+// plainLines is a Splitter that is also a Packer. It parses nothing ahead, because a line only has to be copied.
+type plainLines struct {
+	*Splitter
+	packer
+}
+
+func newPlainLines(s *Splitter) *plainLines {
+	return &plainLines{s, packer{own: &textParser{longest: s.longest}}}
+}
+
+// Pack implements Packer.
+func (p *plainLines) Pack(to *packed.Block, most int) (end, number int64) {
+	return p.packLines(p.Splitter, to, most)
+}
+
+// textParser is the rowParser for plain lines.
+type textParser struct{ longest int }
+
+func (p *textParser) parse(to *packed.Block, text []byte) (size, line int) {
+	end := bytes.IndexByte(text, '\n')
+	if end < 0 || end > p.longest || bytes.HasPrefix(text, []byte(byteOrderMark)) || !utf8.Valid(text[:end]) {
+		return 0, 0
+	}
+	to.AddString(bytes.TrimSuffix(text[:end], []byte("\r")))
+	return end + 1, end + 1
+}
+
+func (*textParser) accept(int) {}
+func (*textParser) reset()     {}
+
 // Pack implements Packer.
 func (t *table) Pack(to *packed.Block, most int) (end, number int64) {
-	s := t.lines
-	if t.header == nil || len(t.search.fields) == 0 || len(t.ahead) > 0 || len(t.row) > 0 || s.read != s.start {
+	if t.header == nil || len(t.search.fields) == 0 || len(t.ahead) > 0 || len(t.row) > 0 {
+		return 0, 0
+	}
+	return t.packLines(t.lines, to, most)
+}
+
+// packLines is Packer.Pack for the whole lines in the buffer of a Splitter.
+func (p *packer) packLines(s *Splitter, to *packed.Block, most int) (end, number int64) {
+	if s.read != s.start {
 		return 0, 0
 	}
 	text, _ := s.from.Peek(s.from.Buffered()) // buffered bytes have no errors
-	_, used := t.pack(to, most, text, s.read)
+	_, used := p.pack(to, most, text, s.read)
 	if used == 0 {
 		return 0, 0
 	}

@@ -41,6 +41,11 @@ func (b *Block) Add(values []any) error {
 // AddRow adds a copy of a row that is packed already, as Rows.Next returns it.
 func (b *Block) AddRow(row []byte) { b.end(append(append(b.bytes, 0, 0), row...)) }
 
+// AddString is Add for a row of one string.
+func (b *Block) AddString(text []byte) {
+	b.end(appendText(append(b.bytes, 0, 0, ofValues, 1, tagString), text))
+}
+
 // AddStringsAndInt is Add for a row of some strings and then an int.
 func (b *Block) AddStringsAndInt(texts [][]byte, n int) {
 	row := binary.AppendUvarint(append(b.bytes, 0, 0, ofValues), uint64(len(texts)+1))
