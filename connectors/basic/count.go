@@ -18,7 +18,6 @@ import (
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/value/box"
-	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -68,8 +67,7 @@ type countBolt struct {
 
 	// scratch memory
 	result []any
-	places []int // of the fields by
-	texts  [][]byte
+	batch  countBatch
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 
@@ -131,52 +129,6 @@ func (b *countBolt) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Coll
 		b.emit(g, out)
 	}
 	return err
-}
-
-// MapRows counts rows whose key is known and consists of plain strings.
-func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) (n int) {
-	b.places = b.places[:0]
-	for _, name := range b.by {
-		b.places = append(b.places, source.Fields.Index(name))
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	hasKeyInOrder := slices.Equal(b.by, b.keys.Fields) && !slices.Contains(b.places, -1)
-	findsKeysInMemory := !b.stored.Rounds() && !b.counts.HasSpilled()
-	if !hasKeyInOrder || !findsKeysInMemory || b.ticks {
-		return 0
-	}
-	for ; n < most && rows.More(); n++ {
-		rest := *rows
-		item := b.known(rest.Next())
-		if item == nil || !b.probe.Skip(1) {
-			break
-		}
-		item.Value.n++
-		b.counts.Changed(item)
-		results.AddStringsAndInt(b.texts, item.Value.n)
-		*rows = rest
-	}
-	b.probe.In += uint64(n)
-	return n
-}
-
-// known returns the count of a packed row's key, and sets texts to the values of that key. It returns nil if the key has no count yet, or
-// does not consist of plain strings.
-func (b *countBolt) known(row []byte) *keyed.Item[group] {
-	b.texts = b.texts[:0]
-	for _, place := range b.places {
-		text, isString := packed.String(row, place)
-		if !isString {
-			return nil
-		}
-		b.texts = append(b.texts, text)
-	}
-	key, arePlain := b.keys.OfTexts(b.texts)
-	if !arePlain {
-		return nil
-	}
-	return b.counts.Get(box.View(key))
 }
 
 func (b *countBolt) count(key string, t *gstorm.Tuple) (_ *group, err error) {

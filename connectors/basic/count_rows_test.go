@@ -41,7 +41,7 @@ func TestCountHasTheSameResultsForBlocksAndSingleTuples(t *testing.T) {
 	}
 	for _, by := range [][]any{{"a"}, {"b"}, {"b", "a"}} {
 		want, _ := countRows(t, by, input.Rows(), 0)
-		got, mapped := countRows(t, by, input.Rows(), 5)
+		got, mapped := countRows(t, by, input.Rows(), 50)
 		if diff := cmp.Diff(want, got); diff != "" || mapped == 0 {
 			t.Errorf("by %v, with %d rows in blocks (-want +got):\n%s", by, mapped, diff)
 		}

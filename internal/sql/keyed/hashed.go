@@ -79,6 +79,37 @@ func (h *hashed) get(key string) (found *Entry) {
 	return found
 }
 
+// MostAtOnce is how many keys can be looked up together.
+const MostAtOnce = 32
+
+// getAll is get for several whole keys. Each loop reads one link of the chain from a slot to its key's bytes, for all keys. These loads
+// do not depend on each other, so the CPU waits for many cache misses at the same time.
+func (h *hashed) getAll(found *[MostAtOnce]*Entry, keys []string) {
+	var hashes [MostAtOnce]uint32
+	for i, key := range keys {
+		hashes[i] = uint32(maphash.String(h.seed, key))
+	}
+	mask := len(h.slots) - 1
+	for i := range keys {
+		at := int(hashes[i]) & mask
+		for h.slots[at].hash != hashes[i] && h.slots[at].one != nil {
+			at = (at + 1) & mask
+		}
+		found[i] = h.slots[at].one
+	}
+	var candidates [MostAtOnce]string
+	for i, e := range found[:len(keys)] {
+		if e != nil {
+			candidates[i] = e.Key
+		}
+	}
+	for i, key := range keys {
+		if found[i] != nil && candidates[i] != key { // another key has the same hash
+			found[i] = h.get(key)
+		}
+	}
+}
+
 // set sets the entry of a key, or deletes it if e is nil. It returns the one before, or nil.
 func (h *hashed) set(key string, e *Entry) (old *Entry) {
 	s := h.locate(key)

@@ -84,6 +84,16 @@ func (o *Objects[T]) Len() int { return o.table.Len() }
 // Get returns the item of a key, or nil. It does not keep the key.
 func (o *Objects[T]) Get(key string) *Item[T] { return itemOf[T](o.table.entry(key)) }
 
+// GetAll appends what Get returns for each of at most MostAtOnce keys, and is faster. The table must not have spilled.
+func (o *Objects[T]) GetAll(items []*Item[T], keys []string) []*Item[T] {
+	var entries [MostAtOnce]*Entry
+	o.table.hashed.getAll(&entries, keys)
+	for _, e := range entries[:len(keys)] {
+		items = append(items, itemOf[T](e))
+	}
+	return items
+}
+
 // HasSpilled reports whether Get may have to read from disk.
 func (o *Objects[T]) HasSpilled() bool { return o.table.HasSpilled() }
 

@@ -123,3 +123,23 @@ func TestTakingManyObjectsNeedsLittleMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestGetAllAgreesWithGet(t *testing.T) {
+	o := NewObjects(Codec[int]{})
+	const known = 300_000 // so many that some keys have the same hash
+	for n := range known {
+		o.Add(strconv.Itoa(2 * n))
+	}
+	var keys []string
+	for n := range 2 * known {
+		if keys = append(keys, strconv.Itoa(n)); len(keys) < MostAtOnce {
+			continue
+		}
+		for i, item := range o.GetAll(nil, keys) {
+			if item != o.Get(keys[i]) {
+				t.Fatalf("another item for the key %s", keys[i])
+			}
+		}
+		keys = keys[:0]
+	}
+}
