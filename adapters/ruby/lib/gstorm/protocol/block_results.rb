@@ -6,6 +6,7 @@ module Gstorm
   # Collects the results of the rows of a block, and encodes many with one call. The handlers' thread adds them, and any thread may write them.
   class BlockResults
     FAILED = -1
+    COMMA = ",".ord
 
     # The id of the block.
     attr_accessor :first
@@ -20,7 +21,7 @@ module Gstorm
       @dump = dump
       @values = []
       @counts = []
-      @has_texts = false # whether @values has one WireValues.inner_text for each row with results
+      @has_texts = false # whether @values has one JSON text for each row with results, with a comma before each result
       @lock = Mutex.new # guards the two below, and removals from the two above
       @texts = []
       @encoded = [] # the counts of @texts
@@ -35,9 +36,12 @@ module Gstorm
     # Adds the results of a row that are one String each. Returns false, and has added nothing, unless there are some and all are plain.
     # A caller of this method must not append to values.
     def add_strings(strings)
-      text = WireValues.inner_text(strings) or return false
+      return false if strings.empty?
+
+      text = WireValues.text_with_strings(strings, strings) or return false
+      text.setbyte(0, COMMA) # in place of the brackets, without a copy
       @has_texts = true
-      @values << text
+      @values << text.chop!
       @counts << strings.size
     end
 
@@ -79,7 +83,7 @@ module Gstorm
 
       counts = @counts.slice!(0, @counts.size)
       values = @values.slice!(0, @has_texts ? counts.size - counts.count(0) : counts.sum * @width)
-      @texts << (@has_texts ? "\"#{values.join('","')}\"" : text_of(values)) unless values.empty?
+      @texts << (@has_texts ? values.join.byteslice(1..) : text_of(values)) unless values.empty?
       @encoded.concat(counts)
       [counts, values].each(&:clear) # numbers are no objects, so 60 MB of such Arrays would pile up before the next garbage collection
     end

@@ -80,13 +80,6 @@ module Gstorm
     # Whether JSON.generate can write the value without conversion.
     def plain?(value) = value.is_a?(String) ? plain_text?(value) : plain_other?(value)
 
-    # Returns the JSON text of an Array of Strings without the [" at its beginning and the "] at its end. Returns nil if the Array is empty,
-    # or an element is no plain text.
-    def inner_text(values)
-      text = text_with_strings(values, values) unless values.empty?
-      text&.byteslice(2, text.bytesize - 4)
-    end
-
     # Returns the JSON text of a value whose parts are plain but for an Array of strings, or nil if an element of that is no plain text.
     def text_with_strings(value, strings)
       return unless strings.all?(String)
