@@ -13,7 +13,7 @@ import (
 // countBatch is some rows whose counts are looked up together.
 type countBatch struct {
 	places []int // of the fields by
-	// extra is how many rows it takes after the first. It is low while keys are new, because the rows after a new key are read again.
+	// extra is the size of the next batch, less one. It is low while keys are new, because the rows after a new key are read again.
 	extra int
 
 	texts    [][]byte // the values of each row's key, one row after the other
@@ -40,11 +40,12 @@ func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, 
 	for n < most && rows.More() {
 		wanted := min(most-n, 1+batch.extra)
 		batch.read(*rows, wanted, &b.keys)
-		counted := b.countBatch(results)
+		counted := b.countKnown(results)
 		if counted > 0 {
 			*rows, n = batch.rests[counted-1], n+counted
 		}
-		if counted < wanted && rows.More() {
+		nextNeedsExecute := counted < wanted && rows.More()
+		if nextNeedsExecute {
 			batch.extra /= 2
 			break
 		}
@@ -54,8 +55,8 @@ func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, 
 	return n
 }
 
-// countBatch counts the rows of the batch up to one that needs Execute, and returns their number.
-func (b *countBolt) countBatch(results *packed.Block) int {
+// countKnown counts the rows of the batch up to one that needs Execute, and returns their number.
+func (b *countBolt) countKnown(results *packed.Block) int {
 	batch, width := &b.batch, len(b.by)
 	batch.items = b.counts.GetAll(batch.items[:0], batch.keys)
 	for i, item := range batch.items {

@@ -78,7 +78,11 @@ type textParser struct{ longest int }
 
 func (p *textParser) parse(to *packed.Block, text []byte) (size, line int) {
 	end := bytes.IndexByte(text, '\n')
-	if end < 0 || end > p.longest || bytes.HasPrefix(text, []byte(byteOrderMark)) || !utf8.Valid(text[:end]) {
+	if end < 0 || end > p.longest {
+		return 0, 0
+	}
+	isCleanText := utf8.Valid(text[:end]) && !bytes.HasPrefix(text, []byte(byteOrderMark))
+	if !isCleanText {
 		return 0, 0
 	}
 	to.AddString(bytes.TrimSuffix(text[:end], []byte("\r")))
@@ -90,7 +94,9 @@ func (*textParser) reset()     {}
 
 // Pack implements Packer.
 func (t *table) Pack(to *packed.Block, most int) (end, number int64) {
-	if t.header == nil || len(t.search.fields) == 0 || len(t.ahead) > 0 || len(t.row) > 0 {
+	knowsColumns := t.header != nil && len(t.search.fields) > 0
+	holdsLines := len(t.ahead) > 0 || len(t.row) > 0
+	if !knowsColumns || holdsLines {
 		return 0, 0
 	}
 	return t.packLines(t.lines, to, most)

@@ -39,7 +39,7 @@ module Gstorm
       return false if strings.empty?
 
       text = WireValues.text_with_strings(strings, strings) or return false
-      text.setbyte(0, COMMA) # in place of the brackets, without a copy
+      text.setbyte(0, COMMA) # ["a","b"] becomes ,"a","b" without a copy
       @has_texts = true
       @values << text.chop!
       @counts << strings.size
