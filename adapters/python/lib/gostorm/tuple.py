@@ -98,6 +98,7 @@ class NumberedTuple(Tuple):
 
     _gostorm_places: dict[str, int] = {}  # the index of each field
     _gostorm_values_type: Any = tuple
+    _gostorm_uses_values = False  # whether values was read of any tuple of the class
     _gostorm_first: Any  # the first value: reading an attribute is much faster than calling a function
 
     def __init__(self, row: Sequence[Any], number: int) -> None:
@@ -119,6 +120,7 @@ class NumberedTuple(Tuple):
     def __getattr__(self, name: str) -> Any:
         if name != "values":
             return super().__getattr__(name)
+        type(self)._gostorm_uses_values = True
         self.values = values = tuple.__new__(self._gostorm_values_type, self._gostorm_row)
         return values
 

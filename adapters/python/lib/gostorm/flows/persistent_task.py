@@ -93,7 +93,7 @@ class PersistentTask(StateTask):
         frame = self._frame
         self._anchor_ids, self._emitted = number, False
         try:
-            rows = () if result is None else self._rows_of(list(result), None)
+            rows = () if result is None else self._rows_of(number, list(result), None)
         finally:
             self._anchor_ids = None
         kept = kept_form(state, lambda: path_of(put_of(STATE, key_text(key))))

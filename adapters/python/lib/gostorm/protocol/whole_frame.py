@@ -9,7 +9,7 @@ from gostorm.protocol.columns import formatted, placeholder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable
+    from typing import Any, Callable, Sequence
 
     from gostorm.protocol.batch_frame import _Head
 
@@ -34,6 +34,8 @@ class WholeFrame(BatchFrame):
         # emit, which is encoded together with others. The first result is then the number of the handled tuple.
         self.finished: list[Any] = []
         self.finished_size = 0  # in characters
+        # The plain values of the running call's first emit, if they are not encoded yet. They precede the rows.
+        self.first_emit: tuple[Any, ...] | None = None
 
     def emit(self, group: str, head: _Head, values: str) -> None:
         if not self.rows:
@@ -53,6 +55,7 @@ class WholeFrame(BatchFrame):
     def drop(self) -> None:
         """Forgets the emits since the last call of finish."""
         self.size = 0
+        self.first_emit = None
         self.cut()
 
     def is_empty(self) -> bool:
@@ -74,7 +77,7 @@ class WholeFrame(BatchFrame):
         if kinds == {tuple}:
             return self.message([], fails, acks, f',"emits":[{{"tuples":{_plain_emits(numbers, emits)}}}]{more}', sync)
         if tuple in kinds:
-            emits = [[(number, [_encode(each)[1:-1]])] if type(each) is tuple else each for number, each in zip(numbers, emits)]
+            emits = [[_row(number, each)] if type(each) is tuple else each for number, each in zip(numbers, emits)]
         return self.message(list(chain.from_iterable(emits)), fails, acks, more, sync)
 
     def more(self, *results: list[Any]) -> tuple[list[int], str]:
@@ -93,6 +96,18 @@ class WholeFrame(BatchFrame):
         self.finished_size += self.size
         self.size = 0
         return rows
+
+    def cut_all(self, number: int) -> Sequence[Any]:
+        """Is cut for a call that may have a first_emit. number: that of its tuple."""
+        first, self.first_emit = self.first_emit, None
+        if first is None:
+            return self.cut()
+        return [_row(number, first), *self.cut()] if self.rows else first
+
+
+def _row(anchor: int, values: tuple[Any, ...]) -> tuple[int, list[str]]:
+    """Returns the row of one emit with plain values."""
+    return anchor, [_encode(values)[1:-1]]
 
 
 def _plain_emits(anchors: list[int], rows: list[tuple[Any, ...]]) -> str:

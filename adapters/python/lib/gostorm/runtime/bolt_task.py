@@ -44,6 +44,11 @@ class _Source:
             self._decode = batch_decoder(fields, types)
         self.is_typed = self._decode is not None  # whether typed changes values
 
+    def used_values_type(self) -> Any:
+        """Returns values_type if the handler has read the attribute values of a batched tuple, else None. Then the caller sets
+        the attribute ahead, which takes a quarter of the time of its first use."""
+        return self.values_type if self.tuple_type._gostorm_uses_values else None
+
     def typed(self, batch: list[Any]) -> list[Any]:
         """Returns the tuples of a batch with the values that the component gets. It may change the batch, so it is called once
         for each, and after its keys were taken."""
@@ -116,7 +121,7 @@ class BoltTask(Task):
         the same reason, it creates a Tuple only for handlers that get the tuple itself."""
         session, component, source = self.session, self.component, self.source(message)
         call, call_with_values, acks = source.call, source.call_with_values, session.outbox.frame.acks
-        arity, tuple_type = source.arity, source.tuple_type
+        arity, tuple_type, values_type = source.arity, source.tuple_type, source.used_values_type()
         emit_output = self._output.emit_output if self._output and component._gostorm_emits_returned else _false
         emit_one = self._emit_one
         number: int = message["first"]
@@ -147,6 +152,8 @@ class BoltTask(Task):
                             tup._gostorm_first, tup._gostorm_row = values[0] if values else None, values
                         tup._gostorm_settled = False
                         tup._gostorm_number = number
+                        if values_type is not None:
+                            tup.values = new_values(values_type, tup._gostorm_row)
                         output = call(tup)
                     else:
                         output = call_with_values(*values)

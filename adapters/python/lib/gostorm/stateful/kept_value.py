@@ -14,6 +14,9 @@ if TYPE_CHECKING:
 _LEAVES: set[type] = {str, int, float, bool, type(None), bytes}
 KEPT_AS_TEXT: set[type] = {list, dict}
 
+_MOST_KEYS, _MOST_TEMPLATES = 16, 256
+_templates: dict[tuple[str, ...], str] = {}  # see _numbers_text; by the keys of a dict
+
 _ADVICE = "; gstorm keeps it as JSON: use lists and dicts with string keys, or for a state a dataclass or MapState(default=...)"
 
 
@@ -41,6 +44,8 @@ def checked_text(value: Any, path: Callable[[], str]) -> str:
         else:
             return repr(value).replace(" ", "")
     try:
+        if type(value) is dict and (text := _numbers_text(value)):
+            return text
         text = "".join(_chunks(value, 0)) if _is_plain(value) else ""
     except (ValueError, RecursionError):  # text_of explains it
         text = ""
@@ -62,6 +67,24 @@ def checked_text(value: Any, path: Callable[[], str]) -> str:
     for difference in _differences(value, tagged_value_of(text), ""):
         raise StateError(f"{path()}{difference}")
     return text
+
+
+def _numbers_text(record: dict[Any, Any]) -> str:
+    """Returns a small dict of numbers as JSON text, in a third of the time of the encoder; "" for any other."""
+    if len(record) > _MOST_KEYS:
+        return ""
+    for key, number in record.items():
+        is_number = type(number) is int or type(number) is float and number - number == 0
+        if not is_number or type(key) is not str:
+            return ""
+    keys = tuple(record)
+    template = _templates.get(keys)
+    if template is None:
+        if len(_templates) >= _MOST_TEMPLATES:
+            return ""
+        is_plain = all(key.isascii() and key.isidentifier() and not key.startswith("__") for key in keys)  # tags begin so
+        template = _templates[keys] = "{" + ",".join([f'"{key}":%r' for key in keys]) + "}" if is_plain else ""
+    return template and template % tuple(record.values())
 
 
 def _is_plain(value: Any) -> bool:

@@ -4,13 +4,14 @@ from __future__ import annotations
 from itertools import count
 from operator import attrgetter
 
+from gostorm.bolt import Bolt
 from gostorm.component import declared_states
 from gostorm.errors import StateError
 from gostorm.protocol.batch_frame import LIMIT
 from gostorm.protocol.columns import formatted, placeholder
 from gostorm.protocol.whole_frame import WholeFrame
 from gostorm.protocol.wire_values import text_of
-from gostorm.runtime.bolt_task import BoltTask, new_tuple
+from gostorm.runtime.bolt_task import BoltTask, new_tuple, new_values
 from gostorm.state import State
 from gostorm.stateful.host_values import HostValues
 from gostorm.stateful.kept_value import KEPT_AS_TEXT, checked_text
@@ -29,6 +30,8 @@ if TYPE_CHECKING:
 CACHE_CONFIG = "gstorm.state.cache"
 CACHE_SIZE = 100_000
 TIMER_STREAM = "__timer"
+
+_MOST_BITS = 1000  # of an integer that is encoded later; Python may refuse to write a longer one
 
 _put_of = attrgetter("put")
 
@@ -124,6 +127,26 @@ class StateTask(BoltTask):
         self._is_converted = held[0].conversion is not None
         super().open()
         self._decimals = self._decimal_writers()
+        if self._output and self._frame.is_json and type(component).emit is Bolt.emit:
+            component.emit = self._deferring(component.emit, len(self._output.fields))  # type: ignore[method-assign]
+
+    def _deferring(self, emit: Callable[..., list[int] | None], arity: int) -> Callable[..., list[int] | None]:
+        """Returns an emit that leaves the first tuple of a handler to be encoded together with others."""
+        component, frame, decimals = self.component, self._frame, self._decimals
+        is_batching_thread = self.session.outbox.is_batching_thread
+
+        def emit_later(values: Sequence[Any], stream: str | None = None, anchors: Sequence[Any] | None = None,
+                       direct_task: int | None = None, need_task_ids: bool = False) -> list[int] | None:
+            has_defaults = stream is anchors is direct_task is None and not need_task_ids and component.auto_anchor
+            is_first = frame.is_running and not frame.rows and frame.first_emit is None and is_batching_thread()
+            fits = type(values) is list and len(values) == arity
+            if has_defaults and is_first and fits and (row := _plain_row(values, decimals)):
+                self._emitted, frame.first_emit = True, tuple(row)
+                return None
+            return emit(values, stream, anchors, direct_task, need_task_ids)
+
+        emit_later.__qualname__ = "emit"  # for the TypeError of a wrong call
+        return emit_later
 
     def _decimal_writers(self) -> dict[tuple[int, type], Callable[[Any], str]]:
         """Returns what gives decimals their wire form, by their place in the default stream and their class."""
@@ -151,7 +174,7 @@ class StateTask(BoltTask):
         """See BoltTask.handle_batch."""
         session, component, frame, source = self.session, self.component, self._frame, self.source(message)
         call, call_with_values, arity, tuple_type = source.call, source.call_with_values, source.arity, source.tuple_type
-        answer, blocked = self._answer_call, self._blocked
+        answer, blocked, values_type = self._answer_call, self._blocked, source.used_values_type()
         is_async = self.handler.is_async and source.stream != TIMER_STREAM
         origin = component.process_timer if source.stream == TIMER_STREAM else component.process
         self._result_arity = self._plain_arity()
@@ -185,6 +208,8 @@ class StateTask(BoltTask):
                         tup._gostorm_first, tup._gostorm_row = values[0] if values else None, values
                         tup._gostorm_settled = False
                         tup._gostorm_number = number
+                        if values_type is not None:
+                            tup.values = new_values(values_type, values)
                         output = call(tup)
                     else:
                         output = call_with_values(*values)
@@ -205,7 +230,7 @@ class StateTask(BoltTask):
     def _answer_call(self, number: int, entry: Entry, output: Any, origin: Any) -> None:
         """Adds the ack of a tuple whose handler, origin, has returned, with what that has emitted and changed."""
         frame = self._frame
-        rows = () if output is None and not self._emitted else self._rows_of(output, origin)
+        rows = () if output is None and not self._emitted else self._rows_of(number, output, origin)
         if self._is_refused:
             self._refuse(number, entry)
             return
@@ -234,7 +259,7 @@ class StateTask(BoltTask):
         if frame.finished_size >= LIMIT:
             frame.full()
 
-    def _rows_of(self, output: Any, origin: Any) -> Sequence[Any]:
+    def _rows_of(self, number: int, output: Any, origin: Any) -> Sequence[Any]:
         """Returns what a handler has emitted and returned, for WholeFrame.finished."""
         if output is not None:
             if self._emitted:
@@ -243,7 +268,7 @@ class StateTask(BoltTask):
                 return tuple(row)
             else:
                 self.emit_output(output)
-        return self._frame.cut()
+        return self._frame.cut_all(number)
 
     def _fail_call(self, error: Exception, tup: Tuple, number: int, entry: Entry) -> None:
         """Reports the exception of a tuple's handler, and fails the tuple."""
@@ -311,17 +336,20 @@ class StateTask(BoltTask):
         return self._keys[place]
 
 
-def _plain_row(values: list[Any], decimals: dict[tuple[int, type], Callable[[Any], str]]) -> list[Any] | None:
+def _plain_row(values: Sequence[Any], decimals: dict[tuple[int, type], Callable[[Any], str]]) -> list[Any] | None:
     """Returns a copy of values that JSON can write as it is, and that nobody can change; None if they need more than the
     functions in decimals."""
-    row = values[:]
+    row = [*values]
     for place, value in enumerate(row):
         kind = type(value)
         if kind is str:
             if not (value.isascii() or value.isprintable()):
                 return None
-        elif kind is int or kind is float:
-            if not -1e300 < value < 1e300:
+        elif kind is int:
+            if value.bit_length() > _MOST_BITS:
+                return None
+        elif kind is float:
+            if value - value:  # not 0 for NaN and the infinities
                 return None
         elif (place, kind) in decimals and value.is_finite():
             row[place] = decimals[place, kind](value)
