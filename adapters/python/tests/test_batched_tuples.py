@@ -28,6 +28,14 @@ def test_what_is_known_of_them(sources, code, expected):
     assert emitted(sources, process(f"return [[{code}]]"), head="import copy, gostorm") == [expected]
 
 
+def test_values_are_those_of_each_tuple_in_later_batches_too(sources):
+    host = bolt(sources, process("return [[tup.values.word, *tup.values[1:]]]"), inputs=INPUTS, offer=BATCHES)
+    for first in (1, 3):
+        rows = [["a", first, "x"], ["b", first + 1, None]]
+        host.batch(first, *rows)
+        assert [values[0] for message in host.settled(first + 1) for _, values, *_ in emits(message)] == rows
+
+
 @pytest.mark.parametrize("code, error", [
     ("tup['wrd']", "the tuple has no field wrd, did you mean word? (from source, stream default: word, n, id)"),
     ("tup.wrd", "the tuple has no field wrd"), ("tup[3]", "IndexError"),

@@ -123,6 +123,26 @@ def test_a_message_has_the_last_value_of_each_state_and_none_of_a_failed_tuple(s
     assert all(len(message.get("puts", ())) <= 2 for message in keeper.host.messages)
 
 
+def test_emits_of_several_fields_keep_their_order_and_values(sources):
+    keeper = Keeper(sources, """
+        n = State(int)
+        def process(self, tup):
+            self.n += 1
+            row = [tup.values.item, self.n]
+            if tup.item == "list": self.emit([[1], 0])
+            self.emit(row)
+            row[1] = -1
+            if tup.item == "twice": self.emit(row, anchors=[])
+            if tup.item == "nan": self.emit([float("nan"), 0])
+            if tup.item == "bad": raise ValueError("no")
+        """, outputs={"default": ["item", "n"]})
+    assert keeper.give(*[["u1", item] for item in ("a", "twice", "bad", "list", "nan", "Fluß")]) == [3, 5]
+    assert keeper.give(["u1", 0.5], ["u1", None]) == []
+    assert [(anchor, values) for message in keeper.host.messages[1:] for anchor, values, *_ in emits(message)] == [
+        (1, ["a", 1]), (2, ["twice", 2]), (None, ["twice", -1]), (4, [[1], 0]), (4, ["list", 3]), (6, ["Fluß", 4]),
+        (7, [0.5, 5]), (8, [None, 6])]
+
+
 def test_emits_without_anchors_wait_for_the_end_of_the_handler_too(sources):
     keeper = Keeper(sources, """
         n = State(int)
@@ -211,6 +231,8 @@ def test_only_changes_are_sent(sources):
     ("[{1: 'a'}]", "the state it of the key [\"u1\"][0] has the key 1, which comes back as text"),
     ("{'at': {1}}", "the state it of the key [\"u1\"]['at'] is {1}, of type set, which comes back as list"),
     ("collections.Counter('a')", "which comes back as dict"),
+    ("{'n': float('inf')}", "the state it of the key [\"u1\"]['n'] is inf, which JSON has no number for"),
+    ("{1: 1}", "the state it of the key [\"u1\"] has the key 1, which comes back as text"),
     ("float('nan')", "the state it of the key [\"u1\"] is nan, which JSON has no number for"),
     ("[object()]", "the state it of the key [\"u1\"][0] is of type object, which can't be sent"),
 ])
@@ -223,6 +245,18 @@ def test_a_value_that_json_cannot_keep_fails_its_tuple(sources, value, message):
     assert keeper.give(["u1", "bad"], ["u1", "good"]) == [1]
     assert message in keeper.errors[0]
     assert keeper.values == {("it", '["u1"]'): "good"}
+
+
+def test_dicts_of_numbers_come_back_as_they_were(sources):
+    keeper = Keeper(sources, """
+        it = State()
+        def process(self, item):
+            self.it = item
+        """)
+    records = [{"n": 1, "sum": -0.0}, {"sum": 1e22, "n": 2 ** 70}, {"n": True, "sum": 1}, {"%d": 1, 'a"b': 2, "é": 3}, {},
+               *[{f"k{n}": n} for n in range(300)]]
+    assert keeper.give(*[[user, record] for user, record in enumerate(records)]) == []
+    assert repr([keeper.values["it", f"[{user}]"] for user in range(len(records))]) == repr(records)
 
 
 def test_values_that_json_can_keep(sources):

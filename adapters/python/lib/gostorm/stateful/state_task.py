@@ -137,9 +137,9 @@ class StateTask(BoltTask):
 
         def emit_later(values: Sequence[Any], stream: str | None = None, anchors: Sequence[Any] | None = None,
                        direct_task: int | None = None, need_task_ids: bool = False) -> list[int] | None:
-            has_defaults = stream is anchors is direct_task is None and not need_task_ids and component.auto_anchor
+            has_defaults = stream is None and anchors is None and direct_task is None and not need_task_ids
             is_first = frame.is_running and not frame.rows and frame.first_emit is None and is_batching_thread()
-            fits = type(values) is list and len(values) == arity
+            fits = component.auto_anchor and type(values) is list and len(values) == arity
             if has_defaults and is_first and fits and (row := _plain_row(values, decimals)):
                 self._emitted, frame.first_emit = True, tuple(row)
                 return None
