@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/gstorm/gstorm/internal/sys/standby"
 )
 
 const (
@@ -77,8 +79,12 @@ func (g *guard) launchLocked() error {
 	if g.held != nil && g.held.LastWords != nil {
 		words = g.held.LastWords
 	}
+	env := unmarked(os.Environ())
+	if g.held == nil { // otherwise it has to watch the clock
+		env = append(env, standby.Env+"=1")
+	}
 	proc, err := os.StartProcess(g.argv[0], g.argv, &os.ProcAttr{
-		Dir: "/", Env: unmarked(os.Environ()), Files: []*os.File{r, null, words}, Sys: &syscall.SysProcAttr{Setsid: true},
+		Dir: "/", Env: env, Files: []*os.File{r, null, words}, Sys: &syscall.SysProcAttr{Setsid: true},
 	})
 	if err != nil {
 		_ = w.Close()
@@ -192,6 +198,19 @@ func (g *guard) tellLocked(line string) {
 	if _, err := g.pipe.WriteString(line + "\n"); err != nil {
 		_ = g.proc.Kill()
 	}
+}
+
+// dismiss is close for a host that has removed its folders and cgroups itself. Unless a process group is left, the guard has nothing to do.
+func (g *guard) dismiss() {
+	if g == nil {
+		return
+	}
+	g.mu.Lock()
+	if g.closed = true; g.proc != nil && len(g.groups) == 0 {
+		_ = g.proc.Kill() // it may have ended
+	}
+	g.mu.Unlock()
+	g.close()
 }
 
 // close ends the guard by closing its input, and waits for it.

@@ -2,11 +2,11 @@ package child
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
 	"strconv"
 	"strings"
 	"syscall"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/sys/cgroup"
 	"github.com/gstorm/gstorm/internal/sys/clock"
+	"github.com/gstorm/gstorm/internal/sys/standby"
 )
 
 // The first byte of each line from the host to the guard.
@@ -34,14 +35,14 @@ const (
 // processes that have left them. If the host has a Hold and does not extend it in time, the guard kills the host and its
 // children, and writes a line to words. It ignores the signals that a terminal or service manager sends to all processes.
 func RunGuard(in *os.File, words io.Writer) error {
-	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+	standby.IgnoreSignals()
 	return keepGuard(in, words)
 }
 
 // keepGuard is RunGuard without changing how this process handles signals.
 func keepGuard(in *os.File, words io.Writer) error {
 	k := &keeper{in: in, words: words, groups: map[int]struct{}{}}
-	lines := bufio.NewReader(in)
+	lines := bufio.NewReader(io.MultiReader(bytes.NewReader(standby.Input), in))
 	for {
 		if k.until != 0 && lines.Buffered() == 0 {
 			// Only after everything that the host has written was read is it certain that it has not extended its time.

@@ -170,6 +170,28 @@ func TestGuardIsReplaced(t *testing.T) {
 	}
 }
 
+// A guard waits before its program is initialized. What it has read until then counts, also if the program had to start for more input.
+func TestGuardKnowsWhatItHasReadOnStandby(t *testing.T) {
+	for _, restarts := range []int{0, 20_000} {
+		g := startGuard(guardArgv(t), nil, "run.", nil, new(journal).logger())
+		first, firstEnded := sleeper(t)
+		spared, _ := sleeper(t)
+		g.add(first)
+		for range restarts {
+			g.add(spared)
+			g.remove(spared)
+		}
+		last, lastEnded := sleeper(t)
+		g.add(last)
+		g.dismiss()
+		within(t, "end of the first group", firstEnded)
+		within(t, "end of the last group", lastEnded)
+		if !running(spared) {
+			t.Errorf("after %d restarts, a group that was gone was killed", restarts)
+		}
+	}
+}
+
 func TestGuardThatCanNotRunIsReported(t *testing.T) {
 	for message, argv := range map[string][]string{
 		"guard process can not be started": {"/nowhere/gstorm"},

@@ -174,6 +174,6 @@ func (l *Launcher) Close() error {
 	close(l.work)
 	l.thread.Wait()
 	l.closeCgroups()
-	l.guard.close()
+	defer l.guard.dismiss()
 	return removeAll(l.pidDir, l.options.Remove)
 }
