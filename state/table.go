@@ -241,15 +241,8 @@ func (v *Values) Find(key []byte) Place {
 
 // FindText is Find for the key that has a text as its only value. It returns 0 for texts that need an escape sequence in JSON: use Find for those.
 func (v *Values) FindText(text string) Place {
-	hash := uint32(maphash.String(v.seed, text))
-	for i := v.heads[hash&uint32(len(v.heads)-1)]; i != none; {
-		e := v.at(i)
-		if e.hash == hash && e.plain && string(e.text[2:e.length-2]) == text {
-			return Place(i)
-		}
-		i = e.next
-	}
-	return none
+	place, _ := v.FindObject(text)
+	return place
 }
 
 // At returns the value at a place, as Table.Get does.

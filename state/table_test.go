@@ -151,7 +151,14 @@ func TestTableIsLikeAMap(t *testing.T) {
 				if isText && v.FindText(text) != place {
 					t.Fatalf("FindText of %q and Find of %s differ", text, key)
 				}
-				if got, swapped := v.Swap(place, value, now); !swapped {
+				got, swapped := any(nil), true
+				_, isJSON := value.(json.RawMessage)
+				if _, object := v.FindObject(text); isText && !isJSON && object.IsChanged() {
+					got = object.Swap(value, now)
+				} else {
+					got, swapped = v.Swap(place, value, now)
+				}
+				if !swapped {
 					v.Put([]byte(key), value, now)
 				} else if !reflect.DeepEqual(got, before) {
 					t.Fatalf("%s%s was %v, want %v", name, key, got, before)
@@ -160,6 +167,9 @@ func TestTableIsLikeAMap(t *testing.T) {
 			}
 			if got, want := table.Get(name, []byte(key), now), get(name, key); !reflect.DeepEqual(got, want) {
 				t.Fatalf("%s%s is %v, want %v", name, key, got, want)
+			}
+			if _, object := table.State(name).FindObject(text); isText && object.Exists() && object.Value() != get(name, key) {
+				t.Fatalf("the object of %s%s is %v, want %v", name, key, object.Value(), get(name, key))
 			}
 		}
 		if err := table.Changes(now, func(state.Change) {}); err != nil {

@@ -1,6 +1,7 @@
 package native
 
 import (
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -26,6 +27,7 @@ type callState struct {
 	values *state.Values
 	found  bool        // place is that of the current key
 	place  state.Place // 0: the key had no value before the call
+	object state.Object // at that place, if it was found with one
 	change change
 	next   any // the new value, if change is set; otherwise memory for the next one, or nil
 }
@@ -101,7 +103,9 @@ func (c *stateCall) settleShared(m *task.Memory) {
 func (c *stateCall) write(now int64) {
 	for i := range c.states {
 		s := &c.states[i]
-		if s.change != unchanged {
+		if _, isText := s.next.(json.RawMessage); s.change == set && s.found && s.object.IsChanged() && !isText {
+			s.next = s.object.Swap(s.next, now)
+		} else if s.change != unchanged {
 			s.write(&c.key, now)
 		}
 		s.found, s.change = false, unchanged
@@ -131,6 +135,8 @@ func (s *nativeSink) Cell(name string) any {
 		return of.next
 	case of.change == deleted:
 		return nil
+	case of.object.Exists():
+		return of.object.Value()
 	default:
 		return of.values.At(of.place, s.Memory.Now)
 	}
@@ -209,14 +215,14 @@ func (s *nativeSink) findPlace(of *callState) {
 	if !c.known && s.hasKey() {
 		// if FindText finds the text, it has nothing to escape, so findKey need not scan it
 		if text := c.key.onlyText(s.bolt); text != "" {
-			if of.place = of.values.FindText(text); of.place != 0 {
+			if of.place, of.object = of.values.FindObject(text); of.place != 0 {
 				c.key.set(text)
 				c.known, of.found = true, true
 				return
 			}
 		}
 	}
-	if !c.known {
+	if of.object = (state.Object{}); !c.known {
 		s.findKey("state", of.name)
 	}
 	if of.place = of.values.Find(c.key.bytes()); of.place == 0 && of.values.HasSpilled() {
