@@ -16,6 +16,7 @@ module Gstorm
     TERMINATOR = "\nend\n".b.freeze
     HEARTBEAT = '"__heartbeat"'
 
+    BATCH = '{"first"'
     COMMAND = '{"command"'
     EVICT = '{"command":"evict"'
     VALUES = /\A\{"command": *"values"/
@@ -153,7 +154,9 @@ module Gstorm
     end
 
     def dispatch(frame)
-      if frame.start_with?("[")
+      if frame.start_with?(BATCH) # first, because the search for a heartbeat reads all of a frame
+        @messages << frame
+      elsif frame.start_with?("[")
         answer_ids(frame)
       elsif frame.include?(HEARTBEAT) && heartbeat?(frame)
         any? ? @heartbeats += 1 : @on_heartbeat.call
