@@ -83,6 +83,7 @@ func libraryRows() []row {
 		}
 		whole = append(whole, row{all, "Storm, " + l.storms + " spout and split", throughput, allOurs, []string{"Storm, " + l.storms + " spout and split"}, 20, 0})
 	}
+	java = append(java, row{"Ruby split, bare loop", "Storm, all in Java", throughput, bareRuby, javaTuned(), 0, 0})
 	const ruby200, storm200 = "rb split, 200/s", "Storm, storm.rb split, 200/s"
 	rate := []row{
 		{"Ruby split, own library, 200/s", "Storm, storm.rb", p50, ruby200, []string{storm200}, 5, 0},
