@@ -269,6 +269,38 @@ func TestAFullOutboxAtTheEnd(t *testing.T) {
 	})
 }
 
+// cheap is a writer that may ask for large groups.
+type cheap struct {
+	writeFunc
+	large bool
+}
+
+func (c cheap) TakesLargeGroups() bool { return c.large }
+
+func TestOnlyAWriterThatAsksGetsMoreThanTenThousandTuples(t *testing.T) {
+	const all = 60_000
+	for large, want := range map[bool]int{false: 10_000, true: 50_000} {
+		synctest.Test(t, func(t *testing.T) {
+			var most int
+			var written []int64
+			b := gstorm.NewBuilder("writing")
+			b.Spout("numbers", func() gstorm.Spout { return &span{to: all} }).Output("default", "at", "n")
+			b.Bolt("save", func() gstorm.Bolt {
+				return cheap{func(_ gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
+					most, written = max(most, len(tuples)), append(written, numbersOf(tuples)...)
+					return nil
+				}, large}
+			}).Set(gstorm.Writes, true).From("numbers", "", gstorm.Shuffle)
+			if err := newStore(t).worker(t, b).Run(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if most != want || len(written) != all || !slices.IsSorted(written) {
+				t.Errorf("%d tuples in groups of up to %d, want %d", len(written), most, want)
+			}
+		})
+	}
+}
+
 // sized is a writer that wants a group each ten seconds.
 type sized struct{ writeFunc }
 

@@ -26,6 +26,9 @@ type writer struct{ sink }
 // BorrowsTuples tells the host that Write keeps nothing of its tuples.
 func (*writer) BorrowsTuples() {}
 
+// TakesLargeGroups asks the host for few groups, because each one is synced three times. A large one could exceed max_bytes by much.
+func (s *writer) TakesLargeGroups() bool { return s.rotation.maxBytes == 0 }
+
 // Write implements gstorm.Writer.
 func (s *writer) Write(ctx context.Context, c gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
 	var header []byte

@@ -66,6 +66,8 @@ func (s *Set) Add(r *report.Reporter, task Task, writer gstorm.Writer, compares 
 	o.ordered = sinkorder.KindOf(writer) == sinkorder.Upserts
 	if r.Component.Implementation.Name == "outbox" {
 		o.most = codeTuples
+	} else if w, is := writer.(cheapWriter); is && w.TakesLargeGroups() {
+		o.most = cheapTuples
 	}
 	if sizer, ok := writer.(gstorm.GroupSizer); ok {
 		age, bytes := sizer.GroupSize()

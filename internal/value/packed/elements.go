@@ -2,7 +2,6 @@ package packed
 
 import (
 	"encoding/binary"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -101,7 +100,7 @@ func AppendColumns(dst, row []byte) (_ []byte, ok bool) {
 	for range e.Left {
 		size := shortText(rest)
 		switch {
-		case size > 0 && rest[0] == tagString && !slices.ContainsFunc(rest[2:size], func(c byte) bool { return c < ' ' || c == '\\' }),
+		case size > 0 && rest[0] == tagString && isColumnText(rest[2:size]),
 			size > 0 && rest[0] == tagNumber && jsontext.IsNumber(box.View(rest[2:size])):
 			dst = append(dst, rest[2:size]...)
 		case len(rest) > 0 && (rest[0] == tagInt || rest[0] == tagInt64):
@@ -116,6 +115,15 @@ func AppendColumns(dst, row []byte) (_ []byte, ok bool) {
 		dst, rest = append(dst, '\t'), rest[size:]
 	}
 	return dst[:len(dst)-1], len(rest) == 0
+}
+
+func isColumnText(text []byte) bool {
+	for _, c := range text {
+		if c < ' ' || c == '\\' {
+			return false
+		}
+	}
+	return true
 }
 
 // AddScalars adds a row with the given values, and then the string last unless that is nil. For each nil among them it takes the next element
