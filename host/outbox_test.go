@@ -269,13 +269,13 @@ func TestAFullOutboxAtTheEnd(t *testing.T) {
 	})
 }
 
-// cheap is a writer that may ask for large groups.
-type cheap struct {
+// bulky is a writer that may ask for large groups.
+type bulky struct {
 	writeFunc
 	large bool
 }
 
-func (c cheap) TakesLargeGroups() bool { return c.large }
+func (c bulky) TakesLargeGroups() bool { return c.large }
 
 func TestOnlyAWriterThatAsksGetsMoreThanTenThousandTuples(t *testing.T) {
 	const all = 60_000
@@ -286,7 +286,7 @@ func TestOnlyAWriterThatAsksGetsMoreThanTenThousandTuples(t *testing.T) {
 			b := gstorm.NewBuilder("writing")
 			b.Spout("numbers", func() gstorm.Spout { return &span{to: all} }).Output("default", "at", "n")
 			b.Bolt("save", func() gstorm.Bolt {
-				return cheap{func(_ gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
+				return bulky{func(_ gstorm.Commit, tuples []*gstorm.Tuple, _ *gstorm.Collector) error {
 					most, written = max(most, len(tuples)), append(written, numbersOf(tuples)...)
 					return nil
 				}, large}

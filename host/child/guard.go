@@ -206,7 +206,8 @@ func (g *guard) dismiss() {
 		return
 	}
 	g.mu.Lock()
-	if g.closed = true; g.proc != nil && len(g.groups) == 0 {
+	g.closed = true
+	if g.proc != nil && len(g.groups) == 0 {
 		_ = g.proc.Kill() // it may have ended
 	}
 	g.mu.Unlock()

@@ -25,8 +25,8 @@ type stateCall struct {
 type callState struct {
 	name   string
 	values *state.Values
-	found  bool        // place is that of the current key
-	place  state.Place // 0: the key had no value before the call
+	found  bool         // place is that of the current key
+	place  state.Place  // 0: the key had no value before the call
 	object state.Object // at that place, if it was found with one
 	change change
 	next   any // the new value, if change is set; otherwise memory for the next one, or nil
@@ -103,7 +103,9 @@ func (c *stateCall) settleShared(m *task.Memory) {
 func (c *stateCall) write(now int64) {
 	for i := range c.states {
 		s := &c.states[i]
-		if _, isText := s.next.(json.RawMessage); s.change == set && s.found && s.object.IsChanged() && !isText {
+		_, isText := s.next.(json.RawMessage)
+		setsGoValue := s.change == set && !isText
+		if setsGoValue && s.found && s.object.IsChanged() {
 			s.next = s.object.Swap(s.next, now)
 		} else if s.change != unchanged {
 			s.write(&c.key, now)
@@ -213,7 +215,7 @@ func (s *nativeSink) plainState(name string) *callState {
 func (s *nativeSink) findPlace(of *callState) {
 	c := &s.whole.states
 	if !c.known && s.hasKey() {
-		// if FindText finds the text, it has nothing to escape, so findKey need not scan it
+		// if FindObject finds the text, it has nothing to escape, so findKey need not scan it
 		if text := c.key.onlyText(s.bolt); text != "" {
 			if of.place, of.object = of.values.FindObject(text); of.place != 0 {
 				c.key.set(text)
@@ -222,7 +224,8 @@ func (s *nativeSink) findPlace(of *callState) {
 			}
 		}
 	}
-	if of.object = (state.Object{}); !c.known {
+	of.object = state.Object{}
+	if !c.known {
 		s.findKey("state", of.name)
 	}
 	if of.place = of.values.Find(c.key.bytes()); of.place == 0 && of.values.HasSpilled() {

@@ -12,17 +12,17 @@ import (
 const (
 	// groupTuples is how many tuples a sink gets together at most.
 	groupTuples = 10_000
-	// cheapTuples is that number for a cheapWriter.
-	cheapTuples = 50_000
+	// largeGroupTuples is that number for a largeGroupWriter.
+	largeGroupTuples = 50_000
 	// codeTuples is that number for a sink that is the user's code behind the bolt outbox. It may write row by row, and its call has a time limit.
 	codeTuples = 1000
 	// groupBytes is the size from which on a group takes no more tuples.
 	groupBytes = 4 << 20
 )
 
-// cheapWriter is a gstorm.Writer for which a group costs much more than a tuple.
-type cheapWriter interface {
-	// TakesLargeGroups reports whether that is so. It is called before Open.
+// largeGroupWriter is a gstorm.Writer that may have a high cost for each group.
+type largeGroupWriter interface {
+	// TakesLargeGroups reports whether it wants up to largeGroupTuples together. It is called before Open.
 	TakesLargeGroups() bool
 }
 

@@ -66,8 +66,8 @@ func (s *Set) Add(r *report.Reporter, task Task, writer gstorm.Writer, compares 
 	o.ordered = sinkorder.KindOf(writer) == sinkorder.Upserts
 	if r.Component.Implementation.Name == "outbox" {
 		o.most = codeTuples
-	} else if w, is := writer.(cheapWriter); is && w.TakesLargeGroups() {
-		o.most = cheapTuples
+	} else if w, is := writer.(largeGroupWriter); is && w.TakesLargeGroups() {
+		o.most = largeGroupTuples
 	}
 	if sizer, ok := writer.(gstorm.GroupSizer); ok {
 		age, bytes := sizer.GroupSize()

@@ -98,7 +98,7 @@ class WholeFrame(BatchFrame):
         return rows
 
     def cut_all(self, number: int) -> Sequence[Any]:
-        """Is cut for a call that may have a first_emit. number: that of its tuple."""
+        """Does what cut does, and includes first_emit. number: that of the call's tuple."""
         first, self.first_emit = self.first_emit, None
         if first is None:
             return self.cut()

@@ -46,7 +46,7 @@ class _Source:
 
     def used_values_type(self) -> Any:
         """Returns values_type if the handler has read the attribute values of a batched tuple, else None. Then the caller sets
-        the attribute ahead, which takes a quarter of the time of its first use."""
+        the attribute ahead, which is faster than to make it at its first use."""
         return self.values_type if self.tuple_type._gostorm_uses_values else None
 
     def typed(self, batch: list[Any]) -> list[Any]:

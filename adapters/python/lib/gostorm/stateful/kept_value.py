@@ -70,7 +70,7 @@ def checked_text(value: Any, path: Callable[[], str]) -> str:
 
 
 def _numbers_text(record: dict[Any, Any]) -> str:
-    """Returns a small dict of numbers as JSON text, in a third of the time of the encoder; "" for any other."""
+    """Returns a small dict of numbers as JSON text, faster than the encoder; "" for any other."""
     if len(record) > _MOST_KEYS:
         return ""
     for key, number in record.items():
