@@ -2,7 +2,6 @@ package emit
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -13,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/cacheline"
 	"github.com/gstorm/gstorm/multilang"
 )
 
@@ -63,10 +63,16 @@ type Options struct {
 	TakesValues func(*plan.Component) bool
 }
 
+// usualTargets is the number of tasks that few tuples exceed.
+const usualTargets = 4
+
 // New returns the emitter of a task.
 func New(o Options) *Emitter {
 	c := o.Component
-	e := &Emitter{options: o, outbox: o.Outbox, streams: map[string]*Stream{}, Random: &Random{rand.NewPCG(o.Seed, uint64(o.Task))}}
+	e := cacheline.New(Emitter{
+		options: o, outbox: o.Outbox, streams: map[string]*Stream{}, Random: NewRandom(o.Seed, uint64(o.Task)),
+		targets: cacheline.Slice[route.Target](0, usualTargets), Lineages: cacheline.Slice[acker.Lineage](0, usualTargets),
+	})
 	if len(c.Outputs) == 0 {
 		e.undeclared = &Stream{source: &gstorm.Source{Component: c.ID, Stream: gstorm.DefaultStream, Task: o.Task}}
 	}

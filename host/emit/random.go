@@ -1,9 +1,18 @@
 package emit
 
-import "math/rand/v2"
+import (
+	"math/rand/v2"
+
+	"github.com/gstorm/gstorm/internal/value/cacheline"
+)
 
 // Random makes the IDs of edges. They are never 0, because an edge with ID 0 would not change the XOR of its tree.
 type Random struct{ *rand.PCG }
+
+// NewRandom returns the numbers of rand.NewPCG for these seeds.
+func NewRandom(seed1, seed2 uint64) *Random {
+	return &Random{cacheline.New(*rand.NewPCG(seed1, seed2))}
+}
 
 // Uint64 returns a random number that is not 0.
 func (r *Random) Uint64() uint64 {

@@ -8,6 +8,7 @@ import (
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/value/cacheline"
 )
 
 // Answers collect the acks and fails of a bolt's task until Flush. Every tuple that a task has received is answered by them,
@@ -34,7 +35,7 @@ type AnswersOptions struct {
 
 // NewAnswers returns an empty collection.
 func NewAnswers(o AnswersOptions) *Answers {
-	return &Answers{options: o, updates: make([]*acker.Updates, o.Tasks+1)}
+	return cacheline.New(Answers{options: o, updates: make([]*acker.Updates, o.Tasks+1)})
 }
 
 // SetBefore sets when the task's process gave its previous answer, for traces; zero: it has given none yet.
@@ -122,10 +123,7 @@ func (a *Answers) of(r acker.Root) *acker.Updates {
 	task := r.Task()
 	u := a.updates[task]
 	if u == nil {
-		u = &new(struct {
-			acker.Updates
-			_ [cacheLine - 24]byte // another task must not write to the same cache line
-		}).Updates
+		u = cacheline.New(acker.Updates{})
 		a.updates[task] = u
 	}
 	if u.Len() == 0 {

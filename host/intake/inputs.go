@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/cacheline"
 )
 
 // Inputs count the tuples that a bolt's task receives, by input. The goroutine that hands tuples over calls Of and
@@ -19,26 +20,23 @@ type Inputs struct {
 	lastInput *Input         // the input of last
 }
 
-// cacheLine is the size of a processor's cache line.
-const cacheLine = 64
-
 // Input is one input of a bolt's task. The goroutine that hands tuples over uses the first cache line, the one that handles
 // answers the second.
 type Input struct {
 	source, stream string
 	newExecuted    uint64 // added to executed by PublishExecuted
 	executed       atomic.Uint64
-	_              [cacheLine - 48]byte
+	_              [cacheline.Size - 48]byte
 
 	acked, failed atomic.Uint64
 	newAcked      uint64 // added to acked by publishAcked
 	Tick          bool   // ticks come by it; many libraries never answer them
-	_             [cacheLine - 32]byte
+	_             [cacheline.Size - 32]byte
 }
 
 // NewInputs returns the inputs of a task of the component, with counts of 0.
 func NewInputs(c *plan.Component) *Inputs {
-	in := &Inputs{}
+	in := cacheline.New(Inputs{})
 	for _, e := range InputsOf(c) {
 		in.All = append(in.All, &Input{source: e.Source, stream: e.Stream})
 	}

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/value/cacheline"
 )
 
 // chooser appends the tasks of one consumer that get a tuple. hashes are those of the tuple's key fields.
@@ -22,7 +23,7 @@ type roundRobin struct {
 
 func newRoundRobin(targets []Target, random *rand.Rand) *roundRobin {
 	random.Shuffle(len(targets), func(i, j int) { targets[i], targets[j] = targets[j], targets[i] })
-	return &roundRobin{targets: targets}
+	return cacheline.New(roundRobin{targets: targets})
 }
 
 func (c *roundRobin) choose(dst []Target, _ []uint64) []Target {

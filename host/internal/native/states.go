@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/internal/timers"
+	"github.com/gstorm/gstorm/internal/value/cacheline"
 	"github.com/gstorm/gstorm/internal/value/cell"
 	"github.com/gstorm/gstorm/state"
 )
@@ -49,6 +50,7 @@ type changedTimer struct {
 
 // newStateCall returns the states that a bolt declares, for its first call.
 func newStateCall(m *task.Memory) (c stateCall) {
+	c.states = cacheline.Slice[callState](0, len(m.Names))
 	for _, name := range m.Names {
 		if of := m.Collections[name]; of != nil {
 			c.collections = append(c.collections, callCollection{name: name, of: of})

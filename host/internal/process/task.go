@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,7 +52,7 @@ func New(t *task.Task) (*Child, func(context.Context) error) {
 		return s == nil || s.initializing()
 	}
 	t.AnswersAtOnce = t.Env.TakesBlocks(t.Component)
-	b := &childBolt{Child: c, random: &emit.Random{PCG: rand.NewPCG(^t.Env.Seed, uint64(t.ID))}}
+	b := &childBolt{Child: c, random: emit.NewRandom(^t.Env.Seed, uint64(t.ID))}
 	t.UseCursor(&b.cursor)
 	return c, b.run
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm/host/acker"
 	"github.com/gstorm/gstorm/host/progress"
+	"github.com/gstorm/gstorm/internal/value/cacheline"
 )
 
 // MostShared is how many messages share a tree at most.
@@ -32,7 +33,7 @@ type Shared struct {
 func (t *Tracker) Share() *Shared {
 	t.lock()
 	defer t.unlock()
-	return &Shared{tracker: t, random: rand.NewPCG(t.random.Uint64(), uint64(t.task))}
+	return cacheline.New(Shared{tracker: t, random: cacheline.New(*rand.NewPCG(t.random.Uint64(), uint64(t.task)))})
 }
 
 // Open is Tracker.OpenMarked for a silent message with at least one tuple. The tree can't end before Close.

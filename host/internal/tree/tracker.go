@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/host/progress"
 	"github.com/gstorm/gstorm/host/trace"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/value/cacheline"
 )
 
 // Tracker is the ledger of one spout task. The spout opens trees, and bolts of all tasks update them. Bolts never wait for the
@@ -59,7 +60,7 @@ func NewTracker(task int, timeout time.Duration, now func() int64, seed uint64) 
 	return &Tracker{
 		task: task, timeout: timeout.Microseconds(), Wake: make(chan struct{}, 1), Now: now,
 		ledger: acker.New[Message](acker.Options{Tick: tick.Microseconds()}),
-		seq:    seed, random: rand.NewPCG(seed, uint64(task)), Ceiling: math.MaxInt64, advanced: math.MinInt64,
+		seq:    seed, random: cacheline.New(*rand.NewPCG(seed, uint64(task))), Ceiling: math.MaxInt64, advanced: math.MinInt64,
 	}
 }
 
