@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm/host/stopwatch"
 )
@@ -13,6 +14,8 @@ type Queue struct {
 
 	ready chan struct{} // holds one element while there may be something to take
 	now   func() int64  // see Time; nil: times are not recorded
+
+	isQuick atomic.Bool // see SetQuick
 
 	mu       sync.Mutex // guards all below
 	space    *sync.Cond // signalled when the queue has room again or closes
@@ -135,6 +138,13 @@ func (q *Queue) Each(f func(*Batch)) {
 	defer q.mu.Unlock()
 	for _, b := range q.batches[q.head:] {
 		f(b)
+	}
+}
+
+// SetQuick tells the producers whether the receiver needs less than a microsecond for a tuple. Then their batches of runs may exceed BatchSize.
+func (q *Queue) SetQuick(isQuick bool) {
+	if q.isQuick.Load() != isQuick {
+		q.isQuick.Store(isQuick)
 	}
 }
 

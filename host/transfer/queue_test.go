@@ -1,6 +1,7 @@
 package transfer_test
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -164,4 +165,36 @@ func TestABatchKnowsWhenItsTuplesCame(t *testing.T) {
 			synctest.Wait()
 		}
 	})
+}
+
+func TestOnlyQuickReceiversGetLargeBatchesOfSmallTuples(t *testing.T) {
+	largest := func(isQuick bool, limit int, value string) (most int) {
+		q := transfer.NewQueue(limit, 1<<30)
+		q.SetQuick(isQuick)
+		out := transfer.NewOutbox(1, 1, []*transfer.Queue{nil, nil, q}, nil, nil)
+		const n = 10_000
+		for range n {
+			out.Run(2, true, transfer.Run{Values: gstorm.Values{value}, Tuples: 1, Arity: 1})
+		}
+		out.Flush(0)
+		if q.Len() != n {
+			t.Errorf("%d of %d tuples arrived", q.Len(), n)
+		}
+		for b := q.Take(); b != nil; b = q.Take() {
+			most = max(most, b.Len())
+		}
+		return most
+	}
+	if got := largest(true, 1<<20, "word"); got <= transfer.BatchSize {
+		t.Errorf("a quick receiver gets at most %d tuples at once", got)
+	}
+	for what, got := range map[string]int{
+		"a slow receiver": largest(false, 1<<20, "word"),
+		"a short queue":   largest(true, 100, "word"),
+		"large tuples":    largest(true, 1<<20, strings.Repeat("x", 10_000)),
+	} {
+		if got != transfer.BatchSize {
+			t.Errorf("with %s, a batch has %d tuples", what, got)
+		}
+	}
 }

@@ -234,8 +234,10 @@ func (b *nativeBolt) work(ctx context.Context) {
 		}
 		if b.batches != nil {
 			b.handleBatch(ctx, batch)
-		} else {
+		} else if batch.Len() < transfer.BatchSize {
 			b.handle(ctx, batch)
+		} else {
+			b.handleFull(ctx, batch)
 		}
 		if b.AnswersAtOnce && !b.retains {
 			batch.Recycle()

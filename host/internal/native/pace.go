@@ -1,6 +1,11 @@
 package native
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"github.com/gstorm/gstorm/host/transfer"
+)
 
 const (
 	// slowCall is from which duration on a call is worth letting checkpoints in, which costs a flush of the calls before it.
@@ -32,6 +37,14 @@ func (p *pace) measured(took time.Duration) {
 		p.quick = 0
 	}
 	p.last = slow
+}
+
+// handleFull is handle for a batch that its producer could have made larger, and tells the producers whether to do so. The mean time counts,
+// because acks and ticks wait for the end of a batch.
+func (b *nativeBolt) handleFull(ctx context.Context, batch *transfer.Batch) {
+	start := b.Env.Clock()
+	b.handle(ctx, batch)
+	b.Queue.SetQuick(b.Env.Clock()-start < quickTuple*time.Duration(batch.Len()))
 }
 
 // stepOut lets checkpoints in before a call about so many tuples of the cursor, which they then carry. The call has no effects before it
