@@ -92,8 +92,9 @@ func (n *Next) Add(d *transfer.Delivery) error {
 	if err := n.list.Add(&d.Tuple, 0); err != nil {
 		return err
 	}
-	last := n.list.last()
-	if last.textLen() >= ownChunk && n.list.Len() > 1 {
+	last := n.list.Len() - 1
+	needsOwnChunk := n.list.textLenOf(last) >= ownChunk
+	if needsOwnChunk && last > 0 {
 		n.list.dropLast()
 		n.cut()
 		return n.Add(d)
@@ -110,7 +111,7 @@ func (n *Next) Add(d *transfer.Delivery) error {
 		}
 		n.positions = append(n.positions, origin.Position)
 	}
-	if last.textLen() >= ownChunk || n.list.text >= chunkBytes || maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
+	if needsOwnChunk || n.list.text >= chunkBytes || maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
 		n.cut()
 	}
 	return nil

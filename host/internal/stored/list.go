@@ -22,26 +22,32 @@ import (
 type List struct {
 	data    []byte
 	rows    []row
+	kinds   []kind           // of the rows, each once
 	sources []*gstorm.Source // in the order of their first tuples
 	text    int              // length of the tuples in the text, with their commas
 	failed  int              // rows with failures
 }
 
-// row is the place of a tuple in the data of its list. It has no pointers, which the garbage collector would have to follow.
+// row is the place of a tuple in the data of its list, where it follows the tuple before it. A sink's lists have millions of them, so it is small
+// and has no pointers.
 type row struct {
-	source   int32 // its place in List.sources
-	failures int32 // how often the sink has refused it
-	from     int
-	size     uint32
+	end  uint32
+	kind uint32 // its place in List.kinds
+}
+
+// kind is what many tuples of a list have in common.
+type kind struct {
+	source   int  // its place in List.sources
+	failures int  // how often the sink has refused the tuple
 	packed   bool // otherwise it is JSON
 }
 
-// textLen returns the length of the tuple in the text.
-func (r row) textLen() int {
-	if r.packed {
-		return base64text.Len(int(r.size))
+// textLen returns the length in the text of a tuple with so many bytes.
+func (k kind) textLen(size int) int {
+	if k.packed {
+		return base64text.Len(size)
 	}
-	return int(r.size)
+	return size
 }
 
 // storedSource is a gstorm.Source in the text of a list.
@@ -67,7 +73,7 @@ func NewList(s Size) *List {
 func (l *List) Len() int { return len(l.rows) }
 
 // Failures returns how often the sink has refused a tuple.
-func (l *List) Failures(tuple int) int { return int(l.rows[tuple].failures) }
+func (l *List) Failures(tuple int) int { return l.kinds[l.rows[tuple].kind].failures }
 
 // Failed returns how many tuples the sink has refused before.
 func (l *List) Failed() int { return l.failed }
@@ -80,81 +86,111 @@ func (l *List) TextLen() int { return l.text }
 
 // AppendText appends the stored form, without the brackets of the array.
 func (l *List) AppendText(dst []byte) []byte {
-	named := int32(0) // sources that the text has
+	named, current := 0, 0 // the number of sources that the text has, and the last of them
 	for i, r := range l.rows {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		if s := l.sources[r.source]; r.source == named {
+		k := &l.kinds[r.kind]
+		if k.source == named {
+			s := l.sources[k.source]
 			text, _ := json.Marshal(storedSource{s.Component, s.Stream, s.Task, s.Fields}) // texts and a number have no errors
 			dst, named = append(append(dst, text...), ','), named+1
-		} else if r.source != l.rows[i-1].source {
-			dst = append(strconv.AppendInt(dst, int64(r.source), 10), ',')
+		} else if k.source != current {
+			dst = append(strconv.AppendInt(dst, int64(k.source), 10), ',')
 		}
-		if r.packed {
-			dst = base64text.Append(dst, l.bytes(r))
+		if current = k.source; k.packed {
+			dst = base64text.Append(dst, l.bytes(i))
 		} else {
-			dst = append(dst, l.bytes(r)...)
+			dst = append(dst, l.bytes(i)...)
 		}
 	}
 	return dst
 }
 
-func (l *List) bytes(r row) []byte {
-	to := r.from + int(r.size)
-	return l.data[r.from:to:to]
+// start returns where the bytes of a tuple begin, also of the one that will be added next.
+func (l *List) start(tuple int) int {
+	if tuple == 0 {
+		return 0
+	}
+	return int(l.rows[tuple-1].end)
+}
+
+func (l *List) bytes(tuple int) []byte {
+	end := l.rows[tuple].end
+	return l.data[l.start(tuple):end:end]
 }
 
 // Add adds a tuple. After an error the list is as before.
-func (l *List) Add(t *gstorm.Tuple, failures int) (err error) {
-	r := row{failures: int32(failures), from: len(l.data), packed: true}
+func (l *List) Add(t *gstorm.Tuple, failures int) error {
+	from, isPacked := len(l.data), true
 	switch {
 	case t.Values != nil || t.Packed == nil && t.JSON == nil:
-		if l.data, err = packed.AppendValues(l.data, t.Values); err != nil {
+		data, err := packed.AppendValues(l.data, t.Values)
+		if err != nil {
 			return err
 		}
-		_, length := binary.Uvarint(l.data[r.from:])
-		r.from += length
+		_, length := binary.Uvarint(data[from:])
+		l.data = append(data[:from], data[from+length:]...)
 	case t.Packed != nil:
 		l.data = append(l.data, t.Packed...)
 	default:
-		l.data, r.packed = append(l.data, t.JSON...), false
+		l.data, isPacked = append(l.data, t.JSON...), false
 	}
-	l.note(t.Source, r)
+	l.note(l.kindOf(t.Source, failures, isPacked))
 	return nil
 }
 
 // AddRows adds packed rows while the list has fewer than so many tuples, and its text fewer than so many bytes. It returns the others.
 func (l *List) AddRows(source *gstorm.Source, rows packed.Rows, mostTuples, mostText int) (rest packed.Rows) {
-	for rows.More() && l.Len() < mostTuples && l.text < mostText {
-		from := len(l.data)
-		l.data = append(l.data, rows.Next()...)
-		l.note(source, row{from: from, packed: true})
+	takesMore := func() bool { return rows.More() && l.Len() < mostTuples && l.text < mostText }
+	if !takesMore() {
+		return rows // a source without a tuple must not be listed
+	}
+	for number := l.kindOf(source, 0, true); takesMore(); {
+		values := rows.Next()
+		l.data = append(l.data, values...)
+		l.rows = append(l.rows, row{uint32(len(l.data)), number})
+		l.text += base64text.Len(len(values)) + len(",")
 	}
 	return rows
 }
 
-// note adds the row whose bytes end the data.
-func (l *List) note(s *gstorm.Source, r row) {
-	if n := len(l.rows); n > 0 && l.sources[l.rows[n-1].source] == s {
-		r.source = l.rows[n-1].source
-	} else if r.source = int32(slices.Index(l.sources, s)); r.source < 0 {
-		r.source, l.sources = int32(len(l.sources)), append(l.sources, s)
+// kindOf returns the number of the kind of the next tuple, and adds the kind if it is new.
+func (l *List) kindOf(s *gstorm.Source, failures int, isPacked bool) uint32 {
+	if n := len(l.rows); n > 0 {
+		number := l.rows[n-1].kind
+		if k := l.kinds[number]; l.sources[k.source] == s && k == (kind{k.source, failures, isPacked}) {
+			return number
+		}
 	}
-	r.size = uint32(len(l.data) - r.from)
-	l.rows = append(l.rows, r)
-	l.text += r.textLen() + len(",")
-	if r.failures > 0 {
+	k := kind{slices.Index(l.sources, s), failures, isPacked}
+	if k.source < 0 {
+		k.source, l.sources = len(l.sources), append(l.sources, s)
+	}
+	number := slices.Index(l.kinds, k)
+	if number < 0 {
+		number, l.kinds = len(l.kinds), append(l.kinds, k)
+	}
+	return uint32(number)
+}
+
+// note adds the row whose bytes end the data. number is that of its kind.
+func (l *List) note(number uint32) {
+	k := l.kinds[number]
+	l.text += k.textLen(len(l.data)-l.start(l.Len())) + len(",")
+	l.rows = append(l.rows, row{uint32(len(l.data)), number})
+	if k.failures > 0 {
 		l.failed++
 	}
 }
 
 // Append adds the tuples of another list.
 func (l *List) Append(other *List) {
-	for _, r := range other.rows {
-		from := len(l.data)
-		l.data = append(l.data, other.bytes(r)...)
-		l.note(other.sources[r.source], row{failures: r.failures, from: from, packed: r.packed})
+	for i, r := range other.rows {
+		k := other.kinds[r.kind]
+		l.data = append(l.data, other.bytes(i)...)
+		l.note(l.kindOf(other.sources[k.source], k.failures, k.packed))
 	}
 }
 
@@ -169,13 +205,13 @@ func ReadList(text json.RawMessage) (*List, error) {
 	var source *gstorm.Source
 	for _, element := range elements {
 		var err error
-		switch r := (row{from: len(l.data), packed: element[0] == '"'}); {
+		switch isPacked := element[0] == '"'; {
 		case element[0] == '{':
 			var s storedSource
 			err = json.Unmarshal(element, &s)
 			source = &gstorm.Source{Component: s.Component, Stream: s.Stream, Task: s.Task, Fields: s.Fields}
 			sources = append(sources, source)
-		case element[0] != '[' && !r.packed:
+		case element[0] != '[' && !isPacked:
 			i, invalid := strconv.Atoi(string(element))
 			if invalid != nil || i < 0 || i >= len(sources) {
 				return nil, fmt.Errorf("%s is no source", element)
@@ -183,14 +219,14 @@ func ReadList(text json.RawMessage) (*List, error) {
 			source = sources[i]
 		case source == nil:
 			err = errors.New("a tuple without a source")
-		case r.packed:
+		case isPacked:
 			if l.data, err = base64.StdEncoding.AppendDecode(l.data, element[1:len(element)-1]); err != nil {
 				return nil, fmt.Errorf("tuple %d: %w", l.Len(), err)
 			}
-			l.note(source, r)
+			l.note(l.kindOf(source, 0, true))
 		default:
 			l.data = append(l.data, element...)
-			l.note(source, r)
+			l.note(l.kindOf(source, 0, false))
 		}
 		if err != nil {
 			return nil, err
@@ -204,10 +240,14 @@ func (l *List) Tuples() []*gstorm.Tuple {
 	return new(tuples).of(l)
 }
 
-// last returns the row of the last tuple.
-func (l *List) last() row { return l.rows[len(l.rows)-1] }
+// textLenOf returns the length of a tuple in the text.
+func (l *List) textLenOf(tuple int) int {
+	return l.kinds[l.rows[tuple].kind].textLen(len(l.bytes(tuple)))
+}
 
 // dropLast removes the last tuple from the text. Only AppendText and reset may follow.
 func (l *List) dropLast() { l.rows = l.rows[:len(l.rows)-1] }
 
-func (l *List) reset() { *l = List{data: l.data[:0], rows: l.rows[:0], sources: l.sources[:0]} }
+func (l *List) reset() {
+	*l = List{data: l.data[:0], rows: l.rows[:0], kinds: l.kinds[:0], sources: l.sources[:0]}
+}

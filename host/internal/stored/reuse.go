@@ -37,13 +37,13 @@ func (m *tuples) of(l *List) []*gstorm.Tuple {
 		m.store, m.list = make([]gstorm.Tuple, l.Len()), make([]*gstorm.Tuple, l.Len())
 	}
 	for i, r := range l.rows {
-		t := &m.store[i]
-		*t = gstorm.Tuple{Source: l.sources[r.source]}
+		t, k := &m.store[i], &l.kinds[r.kind]
+		*t = gstorm.Tuple{Source: l.sources[k.source]}
 		m.list[i] = t
-		if r.packed {
-			t.Packed = l.bytes(r)
+		if k.packed {
+			t.Packed = l.bytes(i)
 		} else {
-			t.JSON = l.bytes(r)
+			t.JSON = l.bytes(i)
 		}
 	}
 	return m.list[:l.Len()]
