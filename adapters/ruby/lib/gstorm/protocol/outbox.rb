@@ -22,7 +22,7 @@ module Gstorm
 
     # How many tuples @effects keeps before they are added to the next message, unless it is written earlier. Of the changes that are added
     # together only the last one of each value is sent.
-    MANY = 1000
+    MANY = 2000
 
     TERMINATOR = "\nend\n".b.freeze
 

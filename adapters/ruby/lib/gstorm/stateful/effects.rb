@@ -39,27 +39,23 @@ module Gstorm
       @emits.clear
     end
 
-    # Emits on the default stream for the running handler of the tuple with an id. The values are encoded later, together with those of other
-    # tuples, so it takes over the Array, and replaces its Strings by copies and its typed decimals by their wire forms.
-    # It returns false unless the values are plain then, and no other emit is before.
+    # Defines emit_plain(id, values, key), which emits a tuple of this arity on the default stream, for the running handler of the tuple with an id.
+    # The values are encoded later, together with those of other tuples, so it takes over the Array, and replaces its Strings by copies and its
+    # typed decimals by their wire forms. It returns false unless the values are plain then, and no other emit is before.
     # key: see KeySlots::TEXT. Most tuples begin with it, and then that value needs neither a check nor a copy.
-    def emit_plain(id, values, key)
-      return false if @rows || !@emits.empty?
-
-      checked = key == values[0] ? 1 : 0
-      values[0] = key if checked == 1
-      i = values.size
-      while (i -= 1) >= checked
-        value = values[i]
-        next if Integer === value
-        next values[i] = "#{value}" if String === value && (value.ascii_only? || WireValues.plain_text?(value)) # the fastest copy
-        next if WireValues.plain_other?(value)
-        return false unless WireValues.decimal?(value) && @typed.include?(i)
-
-        values[i] = value.to_s("F")
+    # The method is made of source code, because a loop would take most of its time.
+    def define_emit_plain(arity)
+      are_plain = Array.new(arity) do |i|
+        %[(Integer === (value = values[#{i}]) || (String === value && value.ascii_only? ? values[#{i}] = "\#{value}" : make_plain(values, #{i})))]
       end
-      @plain ? @plain << values : @plain = [id, values]
-      true
+      singleton_class.class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
+        def emit_plain(id, values, key)
+          return false if @rows || !@emits.empty?
+          return false unless (key && key == values[0] ? values[0] = key : #{are_plain[0]}) #{are_plain.drop(1).map { |check| " && #{check}" }.join}
+
+          @plain ? @plain << values : @plain = [id, values]
+        end
+      RUBY
     end
 
     # See Session#emit. Other threads can emit at once, unless the tuple is anchored to the one that is being handled.
@@ -101,6 +97,16 @@ module Gstorm
       @tuple = @plain = nil
     end
 
+    # Like answer without a text. It has a fast path for a bolt with one state, after a handler that has only called emit_plain.
+    def answer_plain(id, slots)
+      return answer(id, nil, slots) unless @only_state && id == @last + 1 && @emits.empty? && !(@rows || @timers)
+
+      @changes << @only_state.change(slots)
+      @texts << @plain
+      @last = id
+      @tuple = @plain = nil
+    end
+
     # Acks the tuples of a Lanes::Call, with its emits, changes and timers. Raises a StateError, and has added nothing then.
     def answer_call(call)
       changes = changes_of(call.lane.slots)
@@ -125,6 +131,15 @@ module Gstorm
     end
 
     private
+
+    # Replaces a value for emit_plain if necessary, and returns whether it is plain now.
+    def make_plain(values, place)
+      value = values[place]
+      return WireValues.plain_text?(value) && values[place] = "#{value}" if String === value # the fastest copy
+      return true if WireValues.plain_other?(value)
+
+      WireValues.decimal?(value) && @typed.include?(place) && values[place] = value.to_s("F")
+    end
 
     # Returns JSON texts for a list that has such texts and Arrays. Mostly one call encodes them all.
     def encoded(texts)

@@ -10,23 +10,23 @@ module Gstorm
     # See StateCache#id.
     ID = 0
 
-    # The key as a record has it: see spec/protocol.md.
-    RECORD_KEY = 1
-
-    # Plus the number of a state, it identifies a value among those of all keys.
-    NUMBER = 2
+    JSON_TEXT = 1
+    private_constant :JSON_TEXT
 
     # Whether a handler that may have changed the values has failed.
-    FORGOTTEN = 3
+    FORGOTTEN = 2
 
     # When the first of the values expires, by the monotonic clock; nil: never.
-    EXPIRES = 4
+    EXPIRES = 3
+
+    # The key as a record has it: see spec/protocol.md. Each tuple reads the slots from here on, so they are next to those of the states.
+    RECORD_KEY = 4
+
+    # Plus the number of a state, it identifies a value among those of all keys.
+    NUMBER = 5
 
     # The key if it is one text that JSON can write as it is; otherwise nil.
-    TEXT = 5
-
-    JSON_TEXT = 6
-    private_constant :JSON_TEXT
+    TEXT = 6
 
     # The number of these slots.
     WIDTH = 7

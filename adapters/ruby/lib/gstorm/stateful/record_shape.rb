@@ -44,6 +44,9 @@ module Gstorm
     # The names of the members.
     attr_reader :keys
 
+    # The class of the records; nil: they are Hashes.
+    attr_reader :of
+
     # Defines the method put(record, number, key, stored), which returns [number, key, value, ...], or nil for a value of another shape.
     # stored is nil, or has the values that the host has. Then put returns false if they are the same, and otherwise replaces them.
     # The method is made of source code, because loops would take most of its time. of: the class of the records; nil: they are Hashes.
@@ -51,22 +54,33 @@ module Gstorm
       @keys = keys
       @symbols = keys.map(&:to_sym)
       @of = of
-      places = 0...keys.size
       singleton_class.class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
         # frozen_string_literal: true
         def put(record, number, key, stored)
-          #{of ? reading_members(places) : reading_entries(places)}
-          return unless #{places.map { |i| "(Integer === value#{i} || RecordShape::UNFIT != (value#{i} = RecordShape.scalar(value#{i})))" }.join(" && ")}
-
+          #{reading_source(unfit: "return")}
           if stored
-            return false if #{places.map { |i| "value#{i} == stored[#{i}] && RecordShape.same?(value#{i}, stored[#{i}])" }.join(" && ")}
-
-            #{places.map { |i| "stored[#{i}] = value#{i}" }.join("\n")}
+            #{storing_source(unchanged: "return false")}
           end
-          [number, key, #{places.map { |i| "value#{i}" }.join(", ")}]
+          [number, key, #{values_source}]
         end
       RUBY
     end
+
+    # Returns source code that sets the variables of values_source from the variable record. It needs the class of the records in @of.
+    # unfit: the statement for a value of another shape.
+    def reading_source(unfit:)
+      are_scalars = each_place(" && ") { |i| "(Integer === value#{i} || RecordShape::UNFIT != (value#{i} = RecordShape.scalar(value#{i})))" }
+      "#{@of ? reading_members(unfit) : reading_entries(unfit)}\n#{unfit} unless #{are_scalars}"
+    end
+
+    # Returns source code that copies these variables to the Array in the variable stored. unchanged: the statement for when it has them already.
+    def storing_source(unchanged:)
+      are_stored = each_place(" && ") { |i| "value#{i} == stored[#{i}] && RecordShape.same?(value#{i}, stored[#{i}])" }
+      "#{unchanged} if #{are_stored}\n#{each_place("\n") { |i| "stored[#{i}] = value#{i}" }}"
+    end
+
+    # Returns the variables that have the values of a record, separated by commas.
+    def values_source = each_place(", ") { |i| "value#{i}" }
 
     # Returns the initial value of a key as Restorable.form would, if it is a record of this shape without a default; otherwise nil.
     def adopt(value)
@@ -83,13 +97,15 @@ module Gstorm
 
     def fits?(record) = put(record, nil, nil, nil)
 
-    def reading_members(places)
-      "return unless record.instance_of?(@of)\n#{places.map { |i| "value#{i} = record.#{@keys[i]}" }.join("\n")}"
+    def each_place(separator, &) = @keys.each_index.map(&).join(separator)
+
+    def reading_members(unfit)
+      "#{unfit} unless record.instance_of?(@of)\n#{each_place("\n") { |i| "value#{i} = record.#{@keys[i]}" }}"
     end
 
-    def reading_entries(places)
-      "#{places.map { |i| "key#{i}, value#{i}, " }.join}= entries = record.flatten\n" \
-        "return unless entries.size == #{2 * @keys.size} && #{places.map { |i| "#{@keys[i].dump} == key#{i}" }.join(" && ")}"
+    def reading_entries(unfit)
+      "#{each_place("") { |i| "key#{i}, value#{i}, " }}= entries = record.flatten\n" \
+        "#{unfit} unless entries.size == #{2 * @keys.size} && #{each_place(" && ") { |i| "#{@keys[i].dump} == key#{i}" }}"
     end
   end
 end

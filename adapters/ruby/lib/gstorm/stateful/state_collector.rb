@@ -17,6 +17,7 @@ module Gstorm
       @names = (@default.fields.map(&:to_sym) if @default.fields.size > 1)
       @cache = StateCache.new(session, context, states)
       @emitter = @outbox = @effects = Effects.new(@outbox, states, @default.types.typed_places, records: session.feature?("records"))
+      @effects.define_emit_plain(@arity) if @arity
     end
 
     # Whether the host wants the tuples back that follow a failed one of their key.

@@ -95,9 +95,9 @@ module Gstorm
 
     # Returns NONE, or the two elements for what the handler has changed: see Effects#put. Raises a StateError.
     def change(slots)
-      watch = slots[@watch] or return NONE
-      put = (@shape.put(slots[@value], @record_shape, slots[KeySlots::RECORD_KEY], slots[@stored]) if watch == RECORD)
-      put = checked_put(slots) if put.nil?
+      return NONE unless slots[@watch]
+
+      put = checked_put(slots)
       return put.nil? ? valueless_change(slots) : NONE unless put
 
       expire_after(slots, @ttl) if @ttl
@@ -105,6 +105,25 @@ module Gstorm
     end
 
     private
+
+    # Gives change a fast path for values that are watched as a RECORD. It is source code, because calls would take half of its time.
+    def watch_records(shape)
+      @shape = shape
+      @of = shape.of
+      singleton_class.class_eval(<<~RUBY, __FILE__, __LINE__ + 1)
+        # frozen_string_literal: true
+        def change(slots)
+          return super unless slots[#{@watch}] == #{RECORD}
+
+          record = slots[#{@value}]
+          stored = slots[#{@stored}]
+          #{shape.reading_source(unfit: "return super")}
+          #{shape.storing_source(unchanged: "return NONE")}
+          #{"expire_after(slots, @ttl)" if @ttl}
+          [slots[#{KeySlots::NUMBER}] + #{@number}, [#{@record_shape}, slots[#{KeySlots::RECORD_KEY}], #{shape.values_source}]]
+        end
+      RUBY
+    end
 
     def expire_after(slots, secs)
       earliest = slots[@expires] = Process.clock_gettime(Process::CLOCK_MONOTONIC) + secs
@@ -144,7 +163,7 @@ module Gstorm
       put = record_put(slots, (stored if Array === stored))
       return other_put(slots, value) if put.nil?
 
-      @shape = @state.shape
+      watch_records(@state.shape) unless @shape
       slots[@watch] = RECORD
       slots[@ready] = value
       slots[@stored] = put.drop(2) if put

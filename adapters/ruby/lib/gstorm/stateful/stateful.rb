@@ -97,12 +97,13 @@ module Gstorm
 
     # See Bolt#emit. Most emits have plain values and no options.
     ruby2_keywords def emit(*values)
-      return super unless (id = @gstorm_plain_id) && @gstorm_arity && (Background::OTHER_THREADS.empty? || Thread.current == @gstorm_thread)
+      return super unless @gstorm_plain_id && (Background::OTHER_THREADS.empty? || Thread.current == @gstorm_thread)
 
       if values.size == @gstorm_arity
-        return super unless @gstorm_effects.emit_plain(id, values, @gstorm_slots[KeySlots::TEXT])
+        return super unless @gstorm_effects.emit_plain(@gstorm_plain_id, values, @gstorm_slots[KeySlots::TEXT])
       else
-        return super unless values.size == 1 && Hash === values[0] && @gstorm_collector.emit_plain_names(id, values[0], @gstorm_slots)
+        is_one_hash = values.size == 1 && Hash === values[0]
+        return super unless is_one_hash && @gstorm_arity && @gstorm_collector.emit_plain_names(@gstorm_plain_id, values[0], @gstorm_slots)
       end
 
       @gstorm_emitted = true
@@ -134,7 +135,7 @@ module Gstorm
       timers = tuples.stream == Tuple::TIMER
       keys = timers ? @gstorm_cache.take_keys(rows.map(&:last)) : @gstorm_cache.take(tuples, rows)
       effects = @gstorm_effects
-      blocked = @gstorm_blocked || {}
+      @gstorm_has_undone = @gstorm_blocked&.any? # otherwise no key of the frame is blocked or forgotten
       count = rows.size
       i = look = 0
       begin
@@ -144,16 +145,18 @@ module Gstorm
           @gstorm_tuple = tuple = tuples.make(id, rows[i])
           slots = keys[i]
           i += 1
-          next @gstorm_collector.fail(tuple) if !blocked.empty? && blocked.key?(KeySlots.json(slots))
+          if @gstorm_has_undone
+            next @gstorm_collector.fail(tuple) if @gstorm_blocked&.key?(KeySlots.json(slots))
 
-          slots = @gstorm_cache.current(slots) if slots[KeySlots::FORGOTTEN]
+            slots = @gstorm_cache.current(slots)
+          end
           @gstorm_slots = slots
           @gstorm_emitted = false
           effects.tuple = tuple
           output = timers ? gstorm_timer(tuple) : on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
           if !tuple.gstorm_settled && (output.nil? || @gstorm_fast && @gstorm_collector.emit_plain_output(id, output, @gstorm_each, slots))
-            effects.answer(id, nil, slots)
+            effects.answer_plain(id, slots)
             tuple.gstorm_settled = true
           else
             effects.slots = slots
@@ -196,6 +199,7 @@ module Gstorm
 
     # Forgets what the handler of the tuple has done, so that the tuple can fail.
     def gstorm_undo(tuple)
+      @gstorm_has_undone = true
       @gstorm_effects.undo
       @gstorm_cache.forget(@gstorm_slots)
       @gstorm_blocked&.store(KeySlots.json(@gstorm_slots), tuple.gstorm_wire_id)
