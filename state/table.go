@@ -18,6 +18,8 @@ import (
 type Table struct {
 	states []*Values
 	key    []byte // scratch memory
+
+	prefetched uint32 // keeps the compiler from dropping the reads of Prefetch
 }
 
 // NewTable returns an empty table. ttl has the states of the table, and how long their values last after they were written; 0: they
@@ -312,7 +314,7 @@ func (v *Values) Swap(p Place, value any, now int64) (before any, ok bool) {
 
 // find returns the entry of a key, or none, and the key's hash.
 func (v *Values) find(key []byte) (i, hash uint32) {
-	hash = uint32(maphash.Bytes(v.seed, hashed(key)))
+	hash = v.hashOf(key)
 	for i = v.heads[hash&uint32(len(v.heads)-1)]; i != none; {
 		e := v.at(i)
 		if e.hash == hash && e.has(key) {
@@ -322,6 +324,8 @@ func (v *Values) find(key []byte) (i, hash uint32) {
 	}
 	return none, hash
 }
+
+func (v *Values) hashOf(key []byte) uint32 { return uint32(maphash.Bytes(v.seed, hashed(key))) }
 
 // hashed returns the part of a key that is hashed. Of a key that is a text it is the text, so that FindText needs no key.
 func hashed(key []byte) []byte {

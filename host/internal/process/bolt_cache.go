@@ -5,8 +5,11 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/multilang"
 )
+
+// A process with state has a cache of it. This file has the host's side of that cache: it evicts, loads and stores values.
 
 const (
 	// cacheLookEvery is the shortest time between two evictions, so that keys in constant use stay cached whatever their size.
@@ -64,4 +67,70 @@ func (s *boltSession) limitCache() {
 			s.Log.Warn(fmt.Sprintf("the process has loaded %d MB of state into its cache of %d MB: if the bolt is too slow, raise %s", loaded>>20, g.limit>>20, gstorm.StateCacheSize))
 		}
 	}
+}
+
+// answerGet sends the states of keys.
+func (s *boltSession) answerGet(m *multilang.Message) {
+	values, err := s.Memory.Get(m)
+	if s.Env.Spiller.Err() != nil {
+		return // a value may be missing, and the run is about to end
+	}
+	if err != nil {
+		s.warn(err.Error())
+	}
+	isEmpty := s.Memory.IsEmpty()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if isEmpty {
+		s.urgent = multilang.AppendNoStates(s.urgent, len(values))
+	} else {
+		s.urgent = multilang.AppendStates(s.urgent, values)
+	}
+}
+
+// The puts that wait are stored when they reach one of these limits.
+const (
+	mostWaitingPuts     = 128
+	mostWaitingPutBytes = 32 << 10
+)
+
+// waitingPuts are changed states that have come in a row. Looking up their keys together is faster. They are stored before any other message
+// is handled, and before the reader leaves the gate.
+type waitingPuts struct {
+	list []task.Put
+	text []byte // has their keys and values
+}
+
+// keep returns a copy of a part of a message.
+func (w *waitingPuts) keep(part []byte) []byte {
+	from := len(w.text)
+	w.text = append(w.text, part...)
+	return w.text[from:]
+}
+
+// put has a changed state stored.
+func (s *boltSession) put(m *multilang.Message) {
+	w := &s.puts
+	switch {
+	case m.Invalid != nil:
+		s.ReportLost(s.p.PID(), fmt.Sprintf("state %q: %v", m.Name, m.Invalid))
+	case len(w.list) == mostWaitingPuts-1 || len(w.text)+len(m.ID)+len(m.Tuple) > mostWaitingPutBytes:
+		w.list = append(w.list, task.Put{Name: m.Name, Key: m.ID, Value: m.Tuple})
+		s.storePuts()
+	default:
+		w.list = append(w.list, task.Put{Name: m.Name, Key: w.keep(m.ID), Value: w.keep(m.Tuple)})
+	}
+}
+
+// storePuts stores the puts that wait.
+func (s *boltSession) storePuts() {
+	w := &s.puts
+	if len(w.list) == 0 {
+		return
+	}
+	for _, err := range s.Memory.Put(s.Memory.Clock.Now().UnixMilli(), w.list...) {
+		s.ReportLost(s.p.PID(), err.Error())
+	}
+	clear(w.list) // a large value must not stay alive
+	w.list, w.text = w.list[:0], w.text[:0]
 }

@@ -47,7 +47,7 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
-	putTime int64 // used by the reader: see put; 0: the last message was no put
+	puts waitingPuts // used by the reader
 
 	timed        bool      // see task.Task.FeedsEventTime
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
@@ -167,8 +167,8 @@ func (s *boltSession) serve(ctx context.Context) error {
 // has all of a frame or nothing.
 func (s *boltSession) handleInside(m *multilang.Message) {
 	s.enter()
-	if m.Command != multilang.Put {
-		s.putTime = 0
+	if m.Command != multilang.Put && len(s.puts.list) > 0 {
+		s.storePuts()
 	}
 	if s.numbered != nil && s.numbered.handle(m) {
 		s.spoke = true
@@ -178,7 +178,7 @@ func (s *boltSession) handleInside(m *multilang.Message) {
 }
 
 func (s *boltSession) replyInside() {
-	s.putTime = 0
+	s.storePuts()
 	if s.inside {
 		if s.numbered != nil {
 			s.numbered.leaveRows()
@@ -450,35 +450,6 @@ func (s *boltSession) handle(m *multilang.Message) {
 		s.heartbeatAnswered(m)
 	default:
 		s.warn("a bolt can't say "+m.Command.String(), slog.String("command", m.Command.String()))
-	}
-}
-
-// put stores a changed state. The puts of a frame share one reading of the clock.
-func (s *boltSession) put(m *multilang.Message) {
-	if s.putTime == 0 {
-		s.putTime = s.Memory.Clock.Now().UnixMilli()
-	}
-	if err := s.Memory.Put(m, s.putTime); err != nil {
-		s.ReportLost(s.p.PID(), err.Error())
-	}
-}
-
-// answerGet sends the states of keys.
-func (s *boltSession) answerGet(m *multilang.Message) {
-	values, err := s.Memory.Get(m)
-	if s.Env.Spiller.Err() != nil {
-		return // a value may be missing, and the run is about to end
-	}
-	if err != nil {
-		s.warn(err.Error())
-	}
-	isEmpty := s.Memory.IsEmpty()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if isEmpty {
-		s.urgent = multilang.AppendNoStates(s.urgent, len(values))
-	} else {
-		s.urgent = multilang.AppendStates(s.urgent, values)
 	}
 }
 

@@ -128,7 +128,8 @@ func (s *childSession) receive(handle func(*multilang.Message), reply func()) {
 			if m.Command != multilang.Pid && m.Command != multilang.Log && !m.Initializing {
 				s.initialized.set()
 			}
-			if m.Alike > 0 {
+			isOneOfMany := m.Command == multilang.Emit || m.Command == multilang.Put
+			if isOneOfMany && s.p.Buffered() {
 				continue // the next message is in memory
 			}
 		}

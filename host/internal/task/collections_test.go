@@ -7,7 +7,6 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
-	"github.com/gstorm/gstorm/multilang"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -19,7 +18,7 @@ func TestAnExpiredCollectionWaitsForTheTuplesInFlight(t *testing.T) {
 		m.oldestInFlight = func() time.Time { return oldest }
 		step := func(edits, want string, entries int) {
 			t.Helper()
-			if err := m.Put(&multilang.Message{Name: "l", ID: key, Tuple: []byte(edits)}, time.Now().UnixMilli()); err != nil {
+			if err := m.Put(time.Now().UnixMilli(), Put{Name: "l", Key: key, Value: []byte(edits)}); err != nil {
 				t.Fatal(err)
 			}
 			if text, err := m.Text("l", key); string(text) != want || err != nil {
@@ -40,7 +39,7 @@ func TestAnExpiredCollectionWaitsForTheTuplesInFlight(t *testing.T) {
 		}
 		oldest = time.Now() // a slow handler reads the list before it expires
 		step(`[[],[0,0,"a"]]`, `["a"]`, 1)
-		if err := m.Put(&multilang.Message{Name: "l", ID: key, Tuple: []byte(`[[1,0,"b"]]`)}, time.Now().UnixMilli()); err != nil {
+		if err := m.Put(time.Now().UnixMilli(), Put{Name: "l", Key: key, Value: []byte(`[[1,0,"b"]]`)}); err != nil {
 			t.Fatal(err)
 		}
 		oldest = time.Time{}

@@ -268,16 +268,32 @@ func (m *Memory) IsEmpty() bool {
 // smallValue is the size below which the limit in keys is enough for a cache, so that Put need not look up the former value.
 const smallValue = 256
 
-// Put stores a state that a child process has changed. now is the time of Clock, in milliseconds since 1970.
-func (m *Memory) Put(changed *multilang.Message, now int64) error {
-	if changed.Invalid != nil {
-		return fmt.Errorf("state %q: %w", changed.Name, changed.Invalid)
-	}
+// Put is a state that a child process has changed.
+type Put struct {
+	Name  string
+	Key   []byte // as the process has written it
+	Value []byte // JSON text; empty: the value is deleted
+}
+
+// Put stores changed states, in order. It returns an error for each one that it could not store. now is the time of Clock, in milliseconds since 1970.
+func (m *Memory) Put(now int64, puts ...Put) (errs []error) {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
-	key, err := state.Key(m.key[:0], changed.ID)
+	if m.Table != nil {
+		m.Table.Prefetch(len(puts), func(i int) (string, []byte) { return puts[i].Name, puts[i].Key })
+	}
+	for i := range puts {
+		if err := m.put(&puts[i], now); err != nil {
+			errs = append(errs, err)
+		}
+	}
+	return errs
+}
+
+func (m *Memory) put(changed *Put, now int64) error {
+	key, err := state.Key(m.key[:0], changed.Key)
 	if err != nil {
-		return fmt.Errorf("state %q: the key %s: %w", changed.Name, changed.ID, err)
+		return fmt.Errorf("state %q: the key %s: %w", changed.Name, changed.Key, err)
 	}
 	m.key = key
 	if !slices.Contains(m.Names, changed.Name) {
@@ -285,14 +301,14 @@ func (m *Memory) Put(changed *multilang.Message, now int64) error {
 	}
 	if s := m.Collections[changed.Name]; s != nil {
 		m.ExpireCollections(now)
-		m.Grown.Add(int64(len(changed.Tuple)))
-		return s.Put(key, changed.Tuple, now)
+		m.Grown.Add(int64(len(changed.Value)))
+		return s.Put(key, changed.Value, now)
 	}
-	if len(changed.Tuple) >= smallValue {
+	if len(changed.Value) >= smallValue {
 		former, _ := m.Table.Get(changed.Name, key, now).(json.RawMessage)
-		m.Grown.Add(int64(len(changed.Tuple) - len(former)))
+		m.Grown.Add(int64(len(changed.Value) - len(former)))
 	}
-	m.Table.State(changed.Name).PutText(key, changed.Tuple, now)
+	m.Table.State(changed.Name).PutText(key, changed.Value, now)
 	return nil
 }
 
