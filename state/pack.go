@@ -62,10 +62,16 @@ func Pack(changes []Change) []byte {
 // piece is the size from which on Pieces yields what it has.
 const piece = 256 << 10
 
+// usualChange is the size of a small packed change.
+const usualChange = 64
+
 // Pieces yields the result of Pack in pieces, without making a copy of it all. Each is valid until the next one.
 func Pieces(changes []Change) iter.Seq[[]byte] {
 	var memory []byte
 	return func(yield func([]byte) bool) {
+		if memory == nil && len(changes) > piece/usualChange { // append would grow it by a quarter, and so copy it five times over
+			memory = make([]byte, 0, piece+piece/8)
+		}
 		p := Packer{Text: memory[:0]}
 		flush := func() bool {
 			memory, p.Text = p.Text, p.Text[:0]

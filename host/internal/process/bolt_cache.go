@@ -88,49 +88,28 @@ func (s *boltSession) answerGet(m *multilang.Message) {
 	}
 }
 
-// The puts that wait are stored when they reach one of these limits.
-const (
-	mostWaitingPuts     = 128
-	mostWaitingPutBytes = 32 << 10
-)
+// mostWaitingPuts is how many changed states are stored together, because looking up their keys together is faster.
+const mostWaitingPuts = 128
 
-// waitingPuts are changed states that have come in a row. Looking up their keys together is faster. They are stored before any other message
-// is handled, and before the reader leaves the gate.
-type waitingPuts struct {
-	list []task.Put
-	text []byte // has their keys and values
-}
-
-// keep returns a copy of a part of a message.
-func (w *waitingPuts) keep(part []byte) []byte {
-	from := len(w.text)
-	w.text = append(w.text, part...)
-	return w.text[from:]
-}
-
-// put has a changed state stored.
+// put has a changed state stored. It may wait for the next ones, until another message comes or the reader leaves the gate.
 func (s *boltSession) put(m *multilang.Message) {
-	w := &s.puts
-	switch {
-	case m.Invalid != nil:
+	if m.Invalid != nil {
 		s.ReportLost(s.p.PID(), fmt.Sprintf("state %q: %v", m.Name, m.Invalid))
-	case len(w.list) == mostWaitingPuts-1 || len(w.text)+len(m.ID)+len(m.Tuple) > mostWaitingPutBytes:
-		w.list = append(w.list, task.Put{Name: m.Name, Key: m.ID, Value: m.Tuple})
+		return
+	}
+	if s.puts = append(s.puts, task.Put{Name: m.Name, Key: m.ID, Value: m.Tuple}); len(s.puts) == mostWaitingPuts {
 		s.storePuts()
-	default:
-		w.list = append(w.list, task.Put{Name: m.Name, Key: w.keep(m.ID), Value: w.keep(m.Tuple)})
 	}
 }
 
 // storePuts stores the puts that wait.
 func (s *boltSession) storePuts() {
-	w := &s.puts
-	if len(w.list) == 0 {
+	if len(s.puts) == 0 {
 		return
 	}
-	for _, err := range s.Memory.Put(s.Memory.Clock.Now().UnixMilli(), w.list...) {
+	for _, err := range s.Memory.Put(s.Memory.Clock.Now().UnixMilli(), s.puts...) {
 		s.ReportLost(s.p.PID(), err.Error())
 	}
-	clear(w.list) // a large value must not stay alive
-	w.list, w.text = w.list[:0], w.text[:0]
+	clear(s.puts) // do not keep the frame alive
+	s.puts = s.puts[:0]
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/child"
 	"github.com/gstorm/gstorm/host/intake"
 	"github.com/gstorm/gstorm/host/internal/report"
+	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/host/session"
 	"github.com/gstorm/gstorm/host/transfer"
@@ -47,7 +48,7 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
-	puts waitingPuts // used by the reader
+	puts []task.Put // that wait; used by the reader: see put
 
 	timed        bool      // see task.Task.FeedsEventTime
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
@@ -167,7 +168,7 @@ func (s *boltSession) serve(ctx context.Context) error {
 // has all of a frame or nothing.
 func (s *boltSession) handleInside(m *multilang.Message) {
 	s.enter()
-	if m.Command != multilang.Put && len(s.puts.list) > 0 {
+	if m.Command != multilang.Put && len(s.puts) > 0 {
 		s.storePuts()
 	}
 	if s.numbered != nil && s.numbered.handle(m) {

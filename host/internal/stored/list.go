@@ -149,6 +149,9 @@ func (l *List) AddRows(source *gstorm.Source, rows packed.Rows, mostTuples, most
 	}
 	for number := l.kindOf(source, 0, true); takesMore(); {
 		values := rows.Next()
+		if cap(l.data)-len(l.data) < len(values) { // append would grow it by a quarter, and so copy it five times over
+			l.data = append(box.Room(2*len(l.data)+len(values)), l.data...)
+		}
 		l.data = append(l.data, values...)
 		l.rows = append(l.rows, row{uint32(len(l.data)), number})
 		l.text += base64text.Len(len(values)) + len(",")
