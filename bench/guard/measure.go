@@ -27,7 +27,7 @@ const (
 	messages        = "messages to processes per row"
 	messageBytes    = "bytes to processes per row"
 	rubyObjects     = "objects per row in Ruby " // the minor version follows
-	checkpointBytes = "bytes per checkpoint"
+	checkpointBytes = "bytes of checkpoints"
 )
 
 // measuredRows is the size of the input. The costs of a run with one line are subtracted, so that the start does not count.
@@ -58,7 +58,8 @@ exec %s "$@" < <(exec tee "$GUARD_DIR/$$.input" 2>/dev/null)
 
 // totals runs a job once, and returns its costs for all rows together.
 func (j job) totals(ctx context.Context, program, dir string, rows int) (costs, error) {
-	// The numbers of tasks and of checkpoints must not depend on the machine. A garbage collection would empty pools at random moments.
+	// The numbers of tasks and of periodic checkpoints must not depend on the machine.
+	// A garbage collection would empty pools at random moments.
 	env := []string{"GOMAXPROCS=2", "GOGC=off", "GOMEMLIMIT=", "GODEBUG=memprofilerate=1024", "GUARD_DIR=" + dir}
 	flags := []string{"--set", gstorm.CommitEvery + "=3600", "--memprofile", "memory.pprof", "--summary-file", "run.summary"}
 	for variable, command := range interpreters {
@@ -119,12 +120,13 @@ func (c costs) addObjects(content []byte) error {
 	return err
 }
 
-// addSummary takes the largest checkpoint, which has the state and the sink's rows.
+// addSummary adds up the checkpoints, which have the state and the sink's rows. A spout's slow start asks for an early one, and the speed of the
+// machine decides how many of the rows that one has.
 func (c costs) addSummary(content []byte) error {
 	var summary stats.Snapshot
 	err := json.Unmarshal(content, &summary)
 	for _, checkpoint := range summary.Checkpoints {
-		c[checkpointBytes] = max(c[checkpointBytes], float64(checkpoint.Written))
+		c[checkpointBytes] += float64(checkpoint.Written)
 	}
 	return err
 }
