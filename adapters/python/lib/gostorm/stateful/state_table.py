@@ -210,7 +210,7 @@ class StateTable:
             while self._older and len(entries) + len(self._older) > self._size:
                 self._host.has_dropped = True
                 self._older.popitem(last=False)
-        if 2 * len(entries) > self._size:  # the order only matters when the cache is nearly full
+        if len(entries) >= self._size:  # the order only matters when the cache is full
             deque(map(entries.move_to_end, keys), 0)
         while len(entries) > self._size:
             self._host.has_dropped = True

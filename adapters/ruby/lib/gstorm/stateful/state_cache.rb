@@ -82,7 +82,7 @@ module Gstorm
         end
         add_missing(ids, found)
       end
-      keep(ids) if @keys.size > @limit / 2
+      keep(found) if @keys.size >= @limit
       found
     end
 
@@ -103,9 +103,13 @@ module Gstorm
       @keys.values_at(*ids)
     end
 
-    # Removes the least recently used keys if there are too many. ids: the latest ones. While there are few keys, their order doesn't matter.
-    def keep(ids)
-      ids.each { |id| @keys[id] = @keys.delete(id) }
+    # Removes the least recently used keys if there are too many. latest: the slots that are in use. While there is room, the order doesn't matter.
+    def keep(latest)
+      latest.each do |slots|
+        id = slots[KeySlots::ID] # unlike the value of a tuple it is frozen, so the Hash does not copy it
+        @keys.delete(id)
+        @keys[id] = slots
+      end
       drop_oldest(@keys) while @keys.size > @limit
     end
 
