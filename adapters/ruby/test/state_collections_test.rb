@@ -252,7 +252,9 @@ class StateCollectionsTest < Minitest::Test
     { -> { key.s[1] = 1 } => "and not 1: use to_s", -> { key.s["a"] = [:b] } => "no form for :b", -> { key.s["a"] = Set[1] } => "use set_state",
       -> { key.s["a"] = Cart.new } => "no form for #<struct", -> { key.s.compare_by_identity } => "compare_by_identity",
       -> { key.s["a"] = Hash.new(0) } => "the default of a Hash", -> { key.s["a"] << 1 } => "the default of a Hash",
-      -> { key.s["ä".encode("ISO-8859-1")] = 1 } => "is not valid UTF-8", -> { key.s = { a: 1, "a" => 2 } } => "both as a String and as a Symbol" }.each do |change, message|
+      -> { key.s["ä".encode("ISO-8859-1")] = 1 } => 'is ISO-8859-1, not UTF-8: use encode("UTF-8")', -> { key.s["a"] = "ä".b } => "is binary, not UTF-8: use force_encoding",
+      -> { key.s["a"] = ["caf\xE9".b] } => "is binary, not UTF-8", -> { key.s["a"] = ["caf\xE9"] } => "is not valid UTF-8 (if it is from a file",
+      -> { key.s = { a: 1, "a" => 2 } } => "both as a String and as a Symbol" }.each do |change, message|
       key.restart
       change.call
       assert_match message, assert_raises(Gstorm::StateError) { key.ack }.message

@@ -18,6 +18,14 @@ module Gstorm
       reading(MARKS[bytes.byteslice(0, 2)] || (bytes.match?(WINDOWS) ? "Windows-1252" : "ISO-8859-1"))
     end
 
+    # Says why a string can't be a part of a state, and what helps. A conversion would give the handler another string after a restart.
+    def for_state(string)
+      return %(is binary, not UTF-8: use force_encoding("UTF-8") for text, and Base64 for other bytes) if string.encoding == Encoding::BINARY
+      return %(is #{string.encoding}, not UTF-8: use encode("UTF-8")) if string.valid_encoding?
+
+      "is not valid #{string.encoding} (#{for_string(string)})"
+    end
+
     # For an exception. Returns nil if its reason is another one.
     def for_error(error)
       reading("ISO-8859-1") if error.is_a?(Encoding::InvalidByteSequenceError) || error.message.match?(INVALID)

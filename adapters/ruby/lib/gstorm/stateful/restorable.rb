@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/diagnostics/text_advice"
 require "gstorm/protocol/wire_values"
 require "gstorm/stateful/conversion"
 require "gstorm/stateful/defaults"
@@ -97,7 +98,7 @@ module Gstorm
 
     def refuse(value, depth)
       raise Refused, "JSON has no number for #{value}" if value.is_a?(Float)
-      raise Refused, "#{value.inspect[0, 40]} is not valid UTF-8" if value.is_a?(String)
+      raise Refused, "#{value.inspect[0, 40]} #{TextAdvice.for_state(value)}" if value.is_a?(String)
 
       type = WireValues::CLASS.bind_call(value)
       raise Refused, "JSON has no form for #{value.inspect[0, 40]} (#{type}): #{advice(type, depth)}"

@@ -153,10 +153,11 @@ module Gstorm
     # Like text, for a value that restorable has returned. Raises a StateError.
     def checked_text(value, key)
       text = text(value)
-      Restorable.check_encoding(@conversion ? @conversion.dump(value) : value) unless text.ascii_only?
+      check_encoding(value, key) unless text.ascii_only?
       text
-    rescue JSON::JSONError, EncodingError, Restorable::Refused => e
+    rescue JSON::JSONError, EncodingError => e
       @json = JSON::State.new(max_nesting: MAX_DEPTH) # the old one counts the levels of the value that has failed
+      check_encoding(value, key) unless e.is_a?(JSON::NestingError) # its message names the String
       raise StateError, "#{intro(value, key)}: #{e.message[0, MAX_SHOWN]}", cause: nil
     end
 
@@ -166,6 +167,12 @@ module Gstorm
       return false if !value.instance_of?(IndifferentHash) || value.compare_by_identity?
 
       defaults ? defaults.in?(value) : value.default.nil? && value.default_proc.nil?
+    end
+
+    def check_encoding(value, key)
+      Restorable.check_encoding(@conversion ? @conversion.dump(value) : value)
+    rescue Restorable::Refused => e
+      raise StateError, "#{intro(value, key)}: #{e.message}", cause: nil
     end
 
     def form(value, defaults) = Restorable.form(value, defaults) { |object| Tags.restorable(object)&.tap { expect_tags } }

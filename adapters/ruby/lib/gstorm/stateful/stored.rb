@@ -1,6 +1,7 @@
 # frozen_string_literal: true
 
 require "json"
+require "gstorm/diagnostics/text_advice"
 require "gstorm/protocol/wire_values"
 
 module Gstorm
@@ -147,7 +148,7 @@ module Gstorm
     end
 
     def json_of(value)
-      raise @state.error(@key, "can't have #{value.inspect[0, 100]}: it is not valid UTF-8") unless WireValues.plain?(value)
+      raise @state.error(@key, "can't have #{value.inspect[0, 100]}: it #{TextAdvice.for_state(value)}") unless WireValues.plain?(value)
 
       JSON.generate(value)
     end
