@@ -11,8 +11,8 @@ type lookup struct {
 	entry  *entry // that probably has the key; nil: none
 }
 
-// Prefetch brings the entries of keys into the CPU's cache, and changes nothing. A lookup in a large table waits for memory three times in a row;
-// here the waits of many keys overlap. key returns the state and the key for each number below n. Prefetch counts as a write.
+// Prefetch brings the entries of keys into the CPU's cache. A lookup in a large table waits for memory three times in a row; here the waits of
+// many keys overlap. key returns the state and the key for each number below n. Prefetch changes no value, but needs the same lock as a write.
 func (t *Table) Prefetch(n int, key func(i int) (state string, key []byte)) {
 	var lookups [prefetchedAtOnce]lookup
 	for from := 0; from < n; from += prefetchedAtOnce {

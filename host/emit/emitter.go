@@ -63,7 +63,7 @@ type Options struct {
 	TakesValues func(*plan.Component) bool
 }
 
-// usualTargets is the number of tasks that few tuples exceed.
+// usualTargets is the initial capacity for the targets of a tuple. Few tuples go to more tasks.
 const usualTargets = 4
 
 // New returns the emitter of a task.

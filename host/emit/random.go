@@ -9,7 +9,7 @@ import (
 // Random makes the IDs of edges. They are never 0, because an edge with ID 0 would not change the XOR of its tree.
 type Random struct{ *rand.PCG }
 
-// NewRandom returns the numbers of rand.NewPCG for these seeds.
+// NewRandom returns a generator with the seeds of rand.NewPCG. Its state has a cache line of its own.
 func NewRandom(seed1, seed2 uint64) *Random {
 	return &Random{cacheline.New(*rand.NewPCG(seed1, seed2))}
 }

@@ -141,7 +141,7 @@ func (q *Queue) Each(f func(*Batch)) {
 	}
 }
 
-// SetQuick tells the producers whether the receiver needs less than a microsecond for a tuple. Then their batches of runs may exceed BatchSize.
+// SetQuick tells the producers whether the receiver is so quick that the handover of a batch matters. Then their batches of runs may exceed BatchSize.
 func (q *Queue) SetQuick(isQuick bool) {
 	if q.isQuick.Load() != isQuick {
 		q.isQuick.Store(isQuick)

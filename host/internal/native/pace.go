@@ -39,8 +39,8 @@ func (p *pace) measured(took time.Duration) {
 	p.last = slow
 }
 
-// handleFull is handle for a batch that its producer could have made larger, and tells the producers whether to do so. The mean time counts,
-// because acks and ticks wait for the end of a batch.
+// handleFull handles a batch of at least BatchSize tuples, and tells the producers whether the bolt is quick enough for larger ones.
+// A slow bolt gets none, because acks and ticks wait for the end of a batch.
 func (b *nativeBolt) handleFull(ctx context.Context, batch *transfer.Batch) {
 	start := b.Env.Clock()
 	b.handle(ctx, batch)

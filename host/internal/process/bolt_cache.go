@@ -91,7 +91,7 @@ func (s *boltSession) answerGet(m *multilang.Message) {
 // mostWaitingPuts is how many changed states are stored together, because looking up their keys together is faster.
 const mostWaitingPuts = 128
 
-// put has a changed state stored. It may wait for the next ones, until another message comes or the reader leaves the gate.
+// put buffers a changed state. The buffer is stored when it is full, before any other message, and before the reader leaves the gate.
 func (s *boltSession) put(m *multilang.Message) {
 	if m.Invalid != nil {
 		s.ReportLost(s.p.PID(), fmt.Sprintf("state %q: %v", m.Name, m.Invalid))
@@ -102,7 +102,7 @@ func (s *boltSession) put(m *multilang.Message) {
 	}
 }
 
-// storePuts stores the puts that wait.
+// storePuts stores the buffered puts.
 func (s *boltSession) storePuts() {
 	if len(s.puts) == 0 {
 		return

@@ -48,7 +48,7 @@ type boltSession struct {
 	anchor [1]uint64         // scratch memory
 	late   multilang.Message // the same
 
-	puts []task.Put // that wait; used by the reader: see put
+	puts []task.Put // not stored yet; used by the reader: see put
 
 	timed        bool      // see task.Task.FeedsEventTime
 	watchesTimes bool      // see watchBatchTimes; the reader uses this and the next
@@ -168,7 +168,7 @@ func (s *boltSession) serve(ctx context.Context) error {
 // has all of a frame or nothing.
 func (s *boltSession) handleInside(m *multilang.Message) {
 	s.enter()
-	if m.Command != multilang.Put && len(s.puts) > 0 {
+	if m.Command != multilang.Put {
 		s.storePuts()
 	}
 	if s.numbered != nil && s.numbered.handle(m) {

@@ -128,8 +128,7 @@ func (s *childSession) receive(handle func(*multilang.Message), reply func()) {
 			if m.Command != multilang.Pid && m.Command != multilang.Log && !m.Initializing {
 				s.initialized.set()
 			}
-			isOneOfMany := m.Command == multilang.Emit || m.Command == multilang.Put
-			if isOneOfMany && s.p.Buffered() {
+			if m.Alike > 0 {
 				continue // the next message is in memory
 			}
 		}

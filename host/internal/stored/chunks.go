@@ -111,7 +111,9 @@ func (n *Next) Add(d *transfer.Delivery) error {
 		}
 		n.positions = append(n.positions, origin.Position)
 	}
-	if needsOwnChunk || n.list.text >= chunkBytes || maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0 && n.list.Len() >= chunkTuples/8 {
+	isFull := needsOwnChunk || n.list.text >= chunkBytes
+	isBoundary := !isFull && n.list.Len() >= chunkTuples/8 && maphash.Bytes(n.of.seed, n.list.bytes(last))%chunkTuples == 0
+	if isFull || isBoundary {
 		n.cut()
 	}
 	return nil

@@ -31,7 +31,7 @@ type List struct {
 // row is the place of a tuple in the data of its list, where it follows the tuple before it. A sink's lists have millions of them, so it is small
 // and has no pointers.
 type row struct {
-	end  uint32
+	end  uint32 // the limits of groups and chunks keep a list far below 4 GB
 	kind uint32 // its place in List.kinds
 }
 
@@ -99,7 +99,8 @@ func (l *List) AppendText(dst []byte) []byte {
 		} else if k.source != current {
 			dst = append(strconv.AppendInt(dst, int64(k.source), 10), ',')
 		}
-		if current = k.source; k.packed {
+		current = k.source
+		if k.packed {
 			dst = base64text.Append(dst, l.bytes(i))
 		} else {
 			dst = append(dst, l.bytes(i)...)

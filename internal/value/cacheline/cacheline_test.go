@@ -1,6 +1,7 @@
 package cacheline
 
 import (
+	"runtime"
 	"testing"
 	"unsafe"
 )
@@ -25,5 +26,5 @@ func TestValuesShareNoLine(t *testing.T) {
 		claim(2*i, unsafe.Pointer(number), unsafe.Pointer(number))
 		claim(2*i+1, unsafe.Pointer(&list[0]), unsafe.Pointer(&list[:3][2]))
 	}
-	t.Log(len(alive), "values")
+	runtime.KeepAlive(alive) // a collected value could leave its line to a later one
 }

@@ -157,7 +157,7 @@ module Gstorm
       text
     rescue JSON::JSONError, EncodingError => e
       @json = JSON::State.new(max_nesting: MAX_DEPTH) # the old one counts the levels of the value that has failed
-      check_encoding(value, key) unless e.is_a?(JSON::NestingError) # its message names the String
+      check_encoding(value, key) unless e.is_a?(JSON::NestingError) # unlike the error of JSON, this one names the String
       raise StateError, "#{intro(value, key)}: #{e.message[0, MAX_SHOWN]}", cause: nil
     end
 
