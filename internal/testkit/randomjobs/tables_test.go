@@ -316,6 +316,8 @@ func TestStateStaysBoundedOverAYear(t *testing.T) {
 			var sizes []int
 			synctest.Test(t, func(t *testing.T) {
 				run := &runner{T: t, conditions: &conditions{Workers: 1, MostTasks: 1, Checkpoints: true}, random: r, folder: folder, store: &hosttest.Commits{}}
+				// Pauses keep the sides of a join in step. The floor skips a sample whose first row is far ahead, and that would depend on scheduling.
+				run.SlowOneIn = 16
 				for month := 1; month <= 12; month++ {
 					run.life(j.topology(run, [][]row{rows[:month*rowsPerMonth]}), "")
 					sizes = append(sizes, run.valuesBesidesTheView())
