@@ -32,9 +32,15 @@ func varint(text []byte) (n int64, size int) {
 	if ends == 0 {
 		return binary.Varint(text)
 	}
-	w &= ends ^ (ends - 1)
+	return varintOf(w & (ends ^ (ends - 1))), bits.TrailingZeros64(ends)/8 + 1
+}
+
+// varintOf returns the number whose bytes are those of a word, from the lowest on.
+func varintOf(w uint64) int64 {
 	w = w&0x007f007f007f007f | w&0x7f007f007f007f00>>1
 	w = w&0x00003fff00003fff | w&0x3fff00003fff0000>>2
-	w = w&0xfffffff | w>>32<<28
-	return int64(w>>1) ^ -int64(w&1), bits.TrailingZeros64(ends)/8 + 1
+	return zigzag(w&0xfffffff | w>>32<<28)
 }
+
+// zigzag returns the signed number that a varint stands for.
+func zigzag(w uint64) int64 { return int64(w>>1) ^ -int64(w&1) }

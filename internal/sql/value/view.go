@@ -1,6 +1,7 @@
 package value
 
 import (
+	"encoding/binary"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/value/box"
@@ -32,34 +33,47 @@ func (v *View) Int() int64 {
 
 // Values reads as many values as a row has places.
 func (v *View) Values(row Row, s *box.Scratch) {
-	rest := v.r.rest
+	stored, at := box.Bytes(v.r.rest), 0
 	for i := range row {
-		v.r.check(len(rest) > 0)
-		kind := Kind(rest[0])
-		if kind == Null {
-			row[i], rest = nil, rest[1:]
+		v.r.check(at < len(stored))
+		kind := Kind(stored[at])
+		if at++; kind == Null {
+			row[i] = nil
 			continue
+		}
+		// The usual sizes have branches of their own, so that the processor can begin the next value before it knows this one.
+		if kind == TimestampKind && at+8 <= len(stored) {
+			if w := binary.LittleEndian.Uint64(stored[at : at+8]); w&continuationBits == continuationBits>>8 {
+				row[i], at = box.ScratchInt(s, Timestamp(varintOf(w))), at+8
+				continue
+			}
 		}
 		if kind != Integer && kind != TimestampKind && kind != Text {
-			v.r.rest = rest
+			v.r.rest = box.View(stored[at-1:])
 			row[i] = v.r.value()
-			rest = v.r.rest
+			at = len(stored) - len(v.r.rest)
 			continue
 		}
-		n, size := varint(box.Bytes(rest[1:]))
-		v.r.check(size > 0)
-		rest = rest[1+size:]
+		var n int64
+		if at < len(stored) && stored[at] < 0x80 {
+			n, at = zigzag(uint64(stored[at])), at+1
+		} else {
+			var size int
+			n, size = varint(stored[at:])
+			v.r.check(size > 0)
+			at += size
+		}
 		switch kind {
 		case Integer:
 			row[i] = box.ScratchInt(s, n)
 		case TimestampKind:
 			row[i] = box.ScratchInt(s, Timestamp(n))
 		default:
-			v.r.check(uint64(n) <= uint64(len(rest)))
-			row[i], rest = s.Text(rest[:n]), rest[n:]
+			v.r.check(uint64(n) <= uint64(len(stored)-at))
+			row[i], at = s.Text(box.View(stored[at:at+int(n)])), at+int(n)
 		}
 	}
-	v.r.rest = rest
+	v.r.rest = box.View(stored[at:])
 }
 
 // Own returns a value that shares no memory with a tuple or a box.Scratch.

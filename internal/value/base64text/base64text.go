@@ -82,8 +82,9 @@ func Decode(memory []byte, text string) (content []byte, ok bool) {
 		return nil, false
 	}
 	size, padding := len(text)/4*3, 0
+	groups, ok := decodeVectors(memory, text)
+	text, to := text[4*groups:], memory[3*groups:]
 	var all uint32
-	to := memory
 	for ; len(text) > 8 && len(to) >= 8; text, to = text[8:], to[6:] { // these groups have no padding
 		first := sextets[0][text[0]] | sextets[1][text[1]] | sextets[2][text[2]] | sextets[3][text[3]]
 		second := sextets[0][text[4]] | sextets[1][text[5]] | sextets[2][text[6]] | sextets[3][text[7]]
@@ -102,5 +103,5 @@ func Decode(memory []byte, text string) (content []byte, ok bool) {
 		binary.BigEndian.PutUint32(to, group)
 		all |= group
 	}
-	return memory[:size-padding], all&invalid == 0
+	return memory[:size-padding], ok && all&invalid == 0
 }

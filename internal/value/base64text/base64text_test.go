@@ -34,9 +34,10 @@ func TestDecodeReadsWhatAppendWrites(t *testing.T) {
 			t.Fatalf("%s gives %x, %t", text, got, ok)
 		}
 		for i, c := range text {
-			text[i] = '*'
-			if _, ok := base64text.Decode(memory, string(text)); ok {
-				t.Fatalf("%s is accepted", text)
+			for _, text[i] = range []byte("*,.:@[`{\x00\x7f\x80\xc1\xff") {
+				if _, ok := base64text.Decode(memory, string(text)); ok {
+					t.Fatalf("%q is accepted", text)
+				}
 			}
 			text[i] = c
 		}
