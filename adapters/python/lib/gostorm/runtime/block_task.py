@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable, Iterable, Iterator, Sequence
 
 # The clock is read after up to MOST_CALLS calls, as long as these take less than QUICK_SECS together.
-MOST_CALLS, QUICK_SECS = 128, 0.0005
+MOST_CALLS, QUICK_SECS = 512, 0.0005
 
 
 class BlockTask(BoltTask):

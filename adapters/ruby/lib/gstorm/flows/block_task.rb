@@ -11,7 +11,7 @@ module Gstorm
   # and yields the exception of each row that fails. tuples: their class. values: those of all rows, width for each.
   class BlockTask < BoltTask
     # The maximum number of calls between two readings of the clock.
-    MOST_CALLS = 128
+    MOST_CALLS = 512
 
     private
 

@@ -34,7 +34,7 @@ module Gstorm
 
     # See BlockTask.
     def gstorm_results(outbox)
-      @results = BlockResults.new(outbox, 1) { |values| @gstorm_collector.dump_values([values[0], nil]).delete_suffix(",null") }
+      @results = BlockResults.new(outbox, 1, counted: false) { |values| @gstorm_collector.dump_values([values[0], nil]).delete_suffix(",null") }
     end
 
     # See BlockTask.
@@ -42,7 +42,7 @@ module Gstorm
       typed = tuples if tuples.method_defined?(:gstorm_decode)
       return call_all((from...to).map { |row| arguments(typed, values[row * width, width]) }, failed) if @vectorized
 
-      return @call_each.call(self, @function, values, from, to, @results.values, @results.counts, failed) if width == 1 && !typed && !@gstorm_executor
+      return @loops[width].call(self, @function, values, from, to, @results.values, failed) unless typed || @gstorm_executor
 
       (from...to).each do |row|
         gstorm_add(call(arguments(typed, values[row * width, width])))
@@ -56,7 +56,6 @@ module Gstorm
       return @results.add([[result]]) unless WireValues.plain?(result)
 
       @results.values << (String === result ? result.dup : result) # the next call may change it
-      @results.counts << 1
     end
 
     private
@@ -64,25 +63,25 @@ module Gstorm
     def on_init
       ErrorRules.check_names(config)
       @function = self.class.function
-      @call_each = loop_over_one_argument
+      @loops = Hash.new { |loops, width| loops[width] = loop_over(width) }
       @vectorized = config["gstorm.vectorized"]
       @gstorm_collector.ignore_undeclared
     end
 
-    # Returns the lambda that adds the results for rows of one argument. It calls a method at the top of a file by its name, which takes a
+    # Returns the lambda that adds the results for rows with so many arguments. It calls a method at the top of a file by its name, which takes a
     # quarter of the time of Method#call.
-    def loop_over_one_argument
+    def loop_over(width)
+      arguments = width == 1 ? "values[row]" : Array.new(width) { |place| "values[row * #{width} + #{place}]" }.join(", ")
       is_top_method = @function.is_a?(Method) && MAIN.equal?(@function.receiver) && @function.name.match?(/\A[a-z_]\w*[?!]?\z/)
       MAIN.instance_eval(<<~RUBY, __FILE__, __LINE__ + 1)
-        lambda do |bolt, function, values, from, to, plain, counts, failed|
+        lambda do |bolt, function, values, from, to, plain, failed|
           row = from - 1
           while (row += 1) < to
             begin
-              result = #{is_top_method ? "self.#{@function.name}" : "function.call"}(values[row])
+              result = #{is_top_method ? "self.#{@function.name}" : "function.call"}(#{arguments})
               next bolt.gstorm_add(result) unless Integer === result
 
               plain << result
-              counts << 1
             rescue StandardError, ScriptError, SystemStackError => e
               failed.call(e)
             end

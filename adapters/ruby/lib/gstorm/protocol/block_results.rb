@@ -15,7 +15,9 @@ module Gstorm
     attr_reader :values, :counts
 
     # width: the number of values of a result. The block returns these as JSON text without brackets, or raises an EmitError.
-    def initialize(outbox, width, &dump)
+    # counted: false says that each row has one result, so that a caller appends only to values.
+    def initialize(outbox, width, counted: true, &dump)
+      @counted = counted
       @outbox = outbox
       @width = width
       @dump = dump
@@ -52,23 +54,38 @@ module Gstorm
     end
 
     # Whether there are results that no thread is writing.
-    def waiting? = !@lock.locked? && !(@counts.empty? && @encoded.empty?)
+    def waiting? = !@lock.locked? && !((@counted ? @counts : @values).empty? && @encoded.empty?)
 
     # Writes the results so far.
     def write
       @lock.synchronize do
+        next write_values if !@counted && @encoded.empty?
+
         encode
         next if @encoded.empty?
 
         rows = @encoded.minmax == [1, 1] ? @encoded.size : JSON.generate(@encoded)
-        text = %({"command":"results","id":#{@first},"rows":#{rows},"block":[#{@texts.join(",")}]})
+        block = "[#{@texts.join(",")}]"
         [@texts, @encoded].each(&:clear)
-        @outbox.send(text)
-        @outbox.flush
+        send_results(rows, block)
       end
     end
 
     private
+
+    # Writes rows that have one plain result each.
+    def write_values
+      values = @values.slice!(0, @values.size)
+      send_results(values.size / @width, WireValues::PLAIN.generate(values)) unless values.empty?
+      values.clear # see encode
+    end
+
+    def send_results(rows, block)
+      text = %({"command":"results","id":#{@first},"rows":#{rows},"block":#{block}})
+      @outbox.send(text)
+      @outbox.flush
+      [block, text].each(&:clear) # see encode
+    end
 
     def add_texts(texts, count)
       @lock.synchronize do
@@ -79,9 +96,9 @@ module Gstorm
     end
 
     def encode
-      return if @counts.empty?
+      counts = @counted ? @counts.slice!(0, @counts.size) : Array.new(@values.size / @width, 1)
+      return if counts.empty?
 
-      counts = @counts.slice!(0, @counts.size)
       values = @values.slice!(0, @has_texts ? counts.size - counts.count(0) : counts.sum * @width)
       @texts << (@has_texts ? values.join.byteslice(1..) : text_of(values)) unless values.empty?
       @encoded.concat(counts)

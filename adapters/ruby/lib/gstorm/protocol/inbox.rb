@@ -149,6 +149,7 @@ module Gstorm
       return unless @buffer.index(TERMINATOR, from)
 
       *frames, rest = @buffer.split(TERMINATOR, -1)
+      @buffer.clear
       @buffer = rest
       frames.each { |frame| dispatch(frame.force_encoding(Encoding::UTF_8)) }
     end

@@ -233,7 +233,9 @@ module Gstorm
     end
 
     def add(text)
-      @buffer << text.b << TERMINATOR
+      bytes = text.b
+      @buffer << bytes << TERMINATOR
+      bytes.clear
     end
 
     def add_batch(sync: false)

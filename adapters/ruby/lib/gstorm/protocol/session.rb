@@ -75,7 +75,7 @@ module Gstorm
       @outbox.flush unless @inbox.any?
       text = @inbox.take
       @outbox.busy = @inbox.any?
-      text && WireValues.load(text)
+      text && WireValues.load(text).tap { text.clear }
     rescue JSON::ParserError => e
       log(Logger::LEVELS[:error], "the host has sent invalid JSON: #{e.message[0, 200]}")
       retry
