@@ -93,6 +93,7 @@ func (s *scanner) array() bool {
 		s.pos++
 	} else {
 		for more := true; more; n++ {
+			n += s.skipIntegers()
 			if !s.value() {
 				return false
 			}
@@ -108,6 +109,23 @@ func (s *scanner) array() bool {
 		s.arity = n
 	}
 	return true
+}
+
+// skipIntegers moves past the next elements of an array while they are positive integers right before a comma, and returns their number.
+func (s *scanner) skipIntegers() (n int) {
+	text, from := s.buf, s.pos
+	for from < len(text) && text[from]-'1' <= 8 {
+		to := from + 1
+		for to < len(text) && text[to]-'0' <= 9 {
+			to++
+		}
+		if to == len(text) || text[to] != ',' {
+			break
+		}
+		from, n = to+1, n+1
+	}
+	s.pos = from
+	return n
 }
 
 func (s *scanner) object() bool {

@@ -24,7 +24,7 @@ type countBatch struct {
 }
 
 // MapRows counts rows whose key is known and consists of plain strings.
-func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) (n int) {
+func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) (n int, filtered []int) {
 	batch := &b.batch
 	batch.places = batch.places[:0]
 	for _, name := range b.by {
@@ -35,7 +35,7 @@ func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, 
 	hasKeyInOrder := slices.Equal(b.by, b.keys.Fields) && !slices.Contains(batch.places, -1)
 	findsKeysInMemory := !b.stored.Rounds() && !b.counts.HasSpilled()
 	if !hasKeyInOrder || !findsKeysInMemory || b.ticks {
-		return 0
+		return 0, nil
 	}
 	for n < most && rows.More() {
 		wanted := min(most-n, 1+batch.extra)
@@ -52,7 +52,7 @@ func (b *countBolt) MapRows(source *gstorm.Source, rows *packed.Rows, most int, 
 		batch.extra = min(batch.extra+1, keyed.MostAtOnce-1)
 	}
 	b.probe.In += uint64(n)
-	return n
+	return n, nil
 }
 
 // countKnown counts the rows of the batch up to one that needs Execute, and returns their number.

@@ -25,7 +25,8 @@ func countRows(t *testing.T, by []any, rows packed.Rows, most int) (results []by
 		if err := b.Execute(t.Context(), &gstorm.Tuple{Source: source, Packed: rows.Next()}, nil); err != nil {
 			t.Fatal(err)
 		}
-		mapped += b.MapRows(source, &rows, most, &block)
+		n, _ := b.MapRows(source, &rows, most, &block)
+		mapped += n
 	}
 	return block.Rows().Bytes, mapped
 }

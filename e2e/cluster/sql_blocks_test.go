@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -93,6 +94,55 @@ func TestBlocksFromKafkaChangeNothing(t *testing.T) {
 			if at, _ := offsets.Lookup("orders", partition); at.At != each {
 				t.Errorf("%s: the group is at %d in partition %d", c.group, at.At, partition)
 			}
+		}
+	}
+}
+
+const filteredCallsScript = `
+CREATE FUNCTION share RETURNS BIGINT AS 'share.rb:share' WITH ('dead_letter_on' = 'ZeroDivisionError');
+CREATE TABLE orders (id BIGINT, parts BIGINT) WITH ('connector' = 'filesystem', 'path' = 'orders.json');
+CREATE TABLE shares WITH ('connector' = 'filesystem', 'path' = 'shares.json');
+INSERT INTO shares SELECT id, share(id, parts) AS share FROM orders WHERE id % 3 = 0;`
+
+// A filter removes rows from the middle of a block. The others keep their places in the source, which their dead letters name.
+func TestCallsBehindAFilterKeepTheirLines(t *testing.T) {
+	program, err := programtest.Gstorm()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const lines, failing, invalid = 3000, 1503, 2400
+	var orders, want strings.Builder
+	for id := 1; id <= lines; id++ {
+		parts := map[int]string{failing: "0", invalid: `"many"`}[id]
+		fmt.Fprintf(&orders, `{"id":%d,"parts":%s}`+"\n", id, cmp.Or(parts, "2"))
+		if id%3 == 0 && parts == "" {
+			fmt.Fprintf(&want, `{"id":%d,"share":%d}`+"\n", id, id/2)
+		}
+	}
+	directory := t.TempDir()
+	for name, text := range map[string]string{
+		"shop.sql":    filteredCallsScript,
+		"share.rb":    "def share(id, parts) = id / parts",
+		"orders.json": orders.String(),
+	} {
+		if err := os.WriteFile(filepath.Join(directory, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	output := func(arguments ...string) string {
+		command := exec.CommandContext(t.Context(), program, append(arguments, "--state", "state")...)
+		command.Dir, command.Env = directory, append(os.Environ(), "XDG_STATE_HOME="+directory)
+		out, _ := command.CombinedOutput() // a run with dead letters fails
+		return string(out)
+	}
+	log := output("run", "shop.sql")
+	if got, err := os.ReadFile(filepath.Join(directory, "shares.json")); err != nil || string(got) != want.String() {
+		t.Errorf("the result has %d bytes, not %d: %v\n%s", len(got), want.Len(), err, log)
+	}
+	letters := output("dead-letters", "shop", "--json")
+	for _, line := range []int{failing, invalid} {
+		if !strings.Contains(letters, fmt.Sprintf("orders.json, line %d", line)) {
+			t.Errorf("no dead letter names line %d:\n%s", line, letters)
 		}
 	}
 }

@@ -69,6 +69,12 @@ type RowEncoder struct {
 // Packed appends a packed row to values. types may be nil. It returns false, and leaves values invalid, if the row can't be in a block
 // with the others.
 func (e *RowEncoder) Packed(values *BlockValues, row []byte, types *typed.Converter) bool {
+	if e.Calls && types == nil {
+		if text, arguments, ok := packed.AppendArguments(values.Text, row); ok {
+			values.Text = text
+			return values.count(arguments)
+		}
+	}
 	elements, err := packed.ElementsOf(row)
 	if err != nil {
 		return false

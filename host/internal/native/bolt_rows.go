@@ -17,11 +17,11 @@ type rowBolt interface {
 	EmitBy(emit func(at int64, values []any))
 }
 
-// rowMapper is a rowBolt without event time that has one result for each tuple, and can handle the usual ones without a call for each.
+// rowMapper is a rowBolt without event time that has at most one result for each tuple, and can handle the usual ones without a call for each.
 type rowMapper interface {
 	// MapRows does what Execute would for at most so many of the first rows, adds their results to a block, and removes them from rows.
-	// It returns their number. It stops before a row that needs Execute, and never fails.
-	MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) int
+	// It returns their number, and the places of those without a result, in order. It stops before a row that needs Execute, and never fails.
+	MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) (n int, filtered []int)
 }
 
 // mostRefusals is how often in a row a rowMapper may take no row. Then it is not asked until the next measured tuple.
@@ -56,14 +56,32 @@ func (b *nativeBolt) mapRows() {
 	}
 	r, m := b.results, &b.mapping
 	m.rows = rows
-	n := m.bolt.MapRows(source, &m.rows, min(b.untimed, tree.MostShared-r.Len()), &r.Block)
+	n, filtered := m.bolt.MapRows(source, &m.rows, min(b.untimed, tree.MostShared-r.Len()), &r.Block)
+	before := len(r.Stamps)
 	r.Stamps = b.cursor.TakeRows(n, m.rows, r.Stamps)
+	r.Stamps = r.Stamps[:before+len(without(r.Stamps[before:], filtered))]
 	if m.refusals++; n > 0 {
 		m.refusals = 0
 	}
 	b.untimed -= n
 	b.part.acked += n
 	b.sendFullRows()
+}
+
+// without removes the stamps at some places, which are in order.
+func without(stamps []acker.Stamp, places []int) []acker.Stamp {
+	if len(places) == 0 {
+		return stamps
+	}
+	kept := stamps[:0]
+	for i, stamp := range stamps {
+		if len(places) > 0 && places[0] == i {
+			places = places[1:]
+		} else {
+			kept = append(kept, stamp)
+		}
+	}
+	return kept
 }
 
 // emitRow adds a result to the current block.

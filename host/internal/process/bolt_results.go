@@ -182,7 +182,7 @@ func (r *resultReader) answerRows(t *intake.Tuple, counts []int, now time.Time) 
 		var row []byte
 		for i, n := range counts {
 			if r.calls {
-				row, _ = packed.String(rows.Next(), 1)
+				row = packed.CallText(rows.Next())
 			} else if t.Block.Projected {
 				r.message.Complete(rows.Next(), r.blocks.projection.Load())
 			}

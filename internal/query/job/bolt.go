@@ -20,6 +20,7 @@ import (
 	"github.com/gstorm/gstorm/internal/query/flowtarget"
 	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/operator"
+	"github.com/gstorm/gstorm/internal/sql/pipeline"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -132,7 +133,7 @@ func makeQuery(v catalog.Values, inputs []gstorm.Fields) (catalog.Made, error) {
 		if stage.Stateful() {
 			return &keeper{query: q, former: former, atArrival: atArrival, retyped: format, late: lateTuples(statements)}
 		}
-		return q
+		return &stateless{query: q}
 	}}
 	declareResult(&made.Outline, form.Columns(p.Columns), stage)
 	made.Outputs[late.Stream] = gstorm.Stream{Fields: gstorm.Fields{"table", "tuple"}}
@@ -207,7 +208,9 @@ type query struct {
 	keyPlaces []int              // for each input, see requiredKeyPlace
 	captured  []captured.Fields  // for each input
 	replayEnd int64              // see noteOrigin
+	plain     []bool             // for each input, see isPlain
 	change    [1]operator.Change // of the current tuple
+	whole     [1]operator.Change // the same for a plain input; its row belongs to the tuple
 	values    []any              // of the last result
 	exporter  value.Exporter
 	call      callTuple
@@ -247,8 +250,18 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 		q.places, q.keyPlaces = append(q.places, places), append(q.keyPlaces, requiredKeyPlace(in))
 		q.captured = append(q.captured, captured.FieldsOf(q.sources[i].Fields))
 		q.typed = append(q.typed, typed.NewConverter(inputFields(in), q.checkedTypes(in, q.sources[i].Types), nil, true))
+		q.plain = append(q.plain, q.isPlain(i))
 	}
 	return nil
+}
+
+// isPlain reports whether the values of an input's tuples are its rows as they are, and nothing has to look at them before the flow.
+func (q *query) isPlain(input int) bool {
+	in := q.stage.Inputs[input]
+	isWatched := q.numbers.columns != nil || q.offsets.places != nil
+	hasOrigin := q.form.IsEvents() || q.captured[input].MarksSnapshots()
+	hasChanges := in.Table != nil && in.Table.Changes
+	return slices.Equal(q.sources[input].Fields, inputFields(in)) && q.typed[input] == nil && !isWatched && !hasOrigin && !hasChanges
 }
 
 // checkedTypes returns those of an input's types whose columns the query reads. Other columns are not decoded from blocks, so they must
@@ -319,6 +332,10 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 	values, err := q.decode(input, t)
 	if err != nil {
 		return nil, err
+	}
+	if q.plain[input] && len(values) == len(q.places[input]) {
+		q.fromSnapshot, q.whole[0] = false, operator.Change{Row: values, Sign: 1}
+		return q.whole[:], nil
 	}
 	change := &q.change[0]
 	change.Row, change.Sign = change.Row[:0], 1
@@ -470,6 +487,55 @@ func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 		}
 	}
 	return err
+}
+
+// stateless is the bolt of a stage without state, which can also take the rows of blocks without a call for each.
+type stateless struct {
+	*query
+	pipeline *pipeline.Pipeline // nil: the stage is none
+	tuple    gstorm.Tuple       // for Read
+}
+
+// EmitBy is query.EmitBy.
+func (s *stateless) EmitBy(emit func(at int64, values []any)) {
+	s.query.EmitBy(emit)
+	if !s.plan.Ticks && !s.plan.ReadsClock {
+		s.pipeline = pipeline.New(s.stage.Root, s.plan.Context, s)
+	}
+}
+
+// MapRows is pipeline.Pipeline.Run for the host.
+func (s *stateless) MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) (n int, filtered []int) {
+	s.tuple.Source = source
+	if s.pipeline == nil || s.inputOf(&s.tuple) != 0 {
+		return 0, nil
+	}
+	return s.pipeline.Run(rows, most, results)
+}
+
+// Read implements pipeline.Ends.
+func (s *stateless) Read(row []byte) value.Row {
+	if s.plain[0] {
+		if values, ok := s.viewers[0].Values(row); ok {
+			return values
+		}
+		return nil
+	}
+	s.tuple = gstorm.Tuple{Source: s.tuple.Source, Packed: row}
+	changes, err := s.read(0, &s.tuple)
+	if err != nil || changes[0].Sign != 1 {
+		return nil
+	}
+	return changes[0].Row
+}
+
+// Write implements pipeline.Ends.
+func (s *stateless) Write(result value.Row, to *packed.Block) bool {
+	if s.stage.Call == nil || s.fromSnapshot {
+		return to.Add(s.exported(result)) == nil
+	}
+	s.values = s.exporter.Append(s.values[:0], result[planner.CallArguments:])
+	return to.AddCall(s.values, result[planner.CallRow].(string)) == nil
 }
 
 // exported returns the values of a result, which are valid until the next call.

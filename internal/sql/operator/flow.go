@@ -463,6 +463,9 @@ func added(row value.Row) []Change { return []Change{{row, 1}} }
 
 // timeAt returns the time in a column. A row without one fails.
 func timeAt(row value.Row, column int) int64 {
+	if at, is := row[column].(value.Timestamp); is {
+		return int64(at)
+	}
 	if row[column] == nil {
 		value.Fail("its time is null")
 	}

@@ -51,19 +51,24 @@ func (p *Project) Copy(column int) {
 // Apply implements Operator.
 func (p *Project) Apply(c *Context, _ int, changes []Change) []Change {
 	for i := range changes {
-		from, row := changes[i].Row, c.row(len(p.Columns))
-		for k, column := range p.Columns {
-			var v any
-			if k < len(p.copies) && p.copies[k] >= 0 {
-				v = from[p.copies[k]]
-			} else if column != nil {
-				v = column(from)
-			}
-			row[k] = v
-		}
+		row := c.row(len(p.Columns))
+		p.Fill(row, changes[i].Row)
 		changes[i].Row = row
 	}
 	return changes
+}
+
+// Fill sets the values of the result for a row.
+func (p *Project) Fill(row, from value.Row) {
+	for k, column := range p.Columns {
+		var v any
+		if k < len(p.copies) && p.copies[k] >= 0 {
+			v = from[p.copies[k]]
+		} else if column != nil {
+			v = column(from)
+		}
+		row[k] = v
+	}
 }
 
 // Map replaces each row.
@@ -80,15 +85,15 @@ type Map struct {
 
 // Apply implements Operator.
 func (m *Map) Apply(c *Context, _ int, changes []Change) []Change {
-	for i := range changes {
+	kept := changes[:0]
+	for _, change := range changes {
 		row := c.row(m.Width)
-		m.Fill(row, changes[i].Row)
-		changes[i].Row = row
+		m.Fill(row, change.Row)
+		if m.Windows == nil || m.admits(c, row) {
+			kept = append(kept, Change{row, change.Sign})
+		}
 	}
-	if m.Windows == nil {
-		return changes
-	}
-	return slices.DeleteFunc(changes, func(change Change) bool { return !m.admits(c, change.Row) })
+	return kept
 }
 
 // Filter keeps the rows for which a condition is true.
@@ -98,12 +103,15 @@ type Filter struct{ Condition eval.Func }
 func (f *Filter) Apply(_ *Context, _ int, changes []Change) []Change {
 	kept := changes[:0]
 	for _, c := range changes {
-		if isTrue(f.Condition(c.Row)) {
+		if f.Keeps(c.Row) {
 			kept = append(kept, c)
 		}
 	}
 	return kept
 }
+
+// Keeps reports whether the condition is true for a row.
+func (f *Filter) Keeps(row value.Row) bool { return isTrue(f.Condition(row)) }
 
 // isTrue is v == true without a call of the runtime.
 func isTrue(v any) bool {

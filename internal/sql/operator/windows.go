@@ -2,6 +2,9 @@ package operator
 
 import "github.com/gstorm/gstorm/internal/sql/value"
 
+// WindowValues is the number of values that windows append to a row.
+const WindowValues = 3
+
 // windowOf returns the values that windows append to a row: window_start, window_end and window_time.
 func windowOf(start, end int64) value.Row {
 	return value.Row{value.At(start), value.At(end), value.At(end - value.Millisecond)}
@@ -69,6 +72,9 @@ func (w *Windows) windowsOf(p pane) []value.Row {
 	}
 	return w.windows
 }
+
+// First returns the values of the first window of a row, which must not be changed. It does not ask whether the row is late.
+func (w *Windows) First(row value.Row) value.Row { return w.windowsOf(w.paneOf(row))[0] }
 
 // Apply implements Operator.
 func (w *Windows) Apply(c *Context, _ int, changes []Change) (result []Change) {

@@ -172,8 +172,10 @@ func (p *passedRows) decode(row, answer value.Row) {
 		value.Fail("the row that was passed along with a call of %s has not come back: if the query's columns have changed since the call, rebuild the query", p.function.Name.Text)
 	}
 	view.Values(row[:p.width], &p.context.Values)
-	view.Values(row[p.width+1:], &p.context.Values)
-	row[p.width] = value.Cast(p.imported(answer[0]), &p.function.Returns)
+	if p.more > 0 {
+		view.Values(row[p.width+1:], &p.context.Values)
+	}
+	row[p.width] = p.result(answer[0])
 }
 
 // Passed returns the row that has come back with the result of a call, by the names of its columns. It leaves out nulls, among them
@@ -193,19 +195,24 @@ func (in Input) Passed(text string) (map[string]any, error) {
 	return fields, err
 }
 
-// imported returns a result, which may be a part of a block, as a value that lives as long as its row.
-func (p *passedRows) imported(result any) any {
-	switch given := result.(type) {
+// result converts what a function has returned, which may be a part of a block, to a value of its type that lives as long as its row.
+func (p *passedRows) result(returned any) any {
+	to := &p.function.Returns
+	switch given := returned.(type) {
 	case json.Number:
-		if n, isInteger := value.ShortInteger(string(given)); isInteger {
+		n, isInteger := value.ShortInteger(string(given))
+		if isInteger && to.Kind == value.Integer && fitsBits(n, to.Precision) {
 			return box.ScratchInt(&p.context.Values, n)
+		}
+		if isInteger {
+			return value.Cast(box.ScratchInt(&p.context.Values, n), to)
 		}
 	case string:
 		if !p.context.KeepsValues {
-			return p.context.Values.Text(given)
+			return value.Cast(p.context.Values.Text(given), to)
 		}
 	}
-	return value.Own(value.Import(result))
+	return value.Cast(value.Own(value.Import(returned)), to)
 }
 
 // A retried call would let later rows overtake its row. That matters where the last row of a key counts, so these calls keep their order by

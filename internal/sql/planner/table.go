@@ -302,7 +302,6 @@ func reader(index int, c syntax.Column, changes, inferred bool, ints *box.Scratc
 			return convert(tuple)
 		}
 	case c.Type.Kind == value.Integer:
-		unused := (64 - precision) % 64
 		return func(tuple value.Row) any {
 			n, ok := tuple[index].(int64)
 			switch text := tuple[index].(type) {
@@ -311,7 +310,7 @@ func reader(index int, c syntax.Column, changes, inferred bool, ints *box.Scratc
 			case string: // as in CSV
 				n, ok = value.ShortInteger(text)
 			}
-			if ok && n<<unused>>unused == n {
+			if ok && fitsBits(n, int(precision)) {
 				return box.ScratchInt(ints, n)
 			}
 			return convert(tuple)
@@ -327,6 +326,12 @@ func reader(index int, c syntax.Column, changes, inferred bool, ints *box.Scratc
 		}
 	}
 	return convert
+}
+
+// fitsBits reports whether a number is in the range of an integer type with a precision.
+func fitsBits(n int64, precision int) bool {
+	unused := -precision & 63
+	return n<<unused>>unused == n
 }
 
 // converter converts a value of a tuple to the type of its column. The deletes among changes have only their keys.
