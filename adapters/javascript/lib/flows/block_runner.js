@@ -3,6 +3,7 @@
 const { BoltRunner } = require('../runtime/bolt_runner');
 const { VECTORIZED_KEY, columnOf } = require('./function_bolt');
 const { located } = require('../runtime/results');
+const { isPlain } = require('../protocol/wire_values');
 const { isThenable } = require('../runtime/thenable');
 
 /** @import { Block } from '../protocol/batch' */
@@ -13,11 +14,13 @@ const { isThenable } = require('../runtime/thenable');
  * @typedef {object} Computing
  * @property {(tuple: Tuple) => any} row returns the values of each result of a tuple, or a promise of them
  * @property {(tuples: Tuple[]) => any} [columns] for a function of SQL, whose blocks have only the arguments: calls it with their columns
+ * @property {Function} [called] for a function of SQL: takes the arguments of a row
  * @property {Function | undefined} origin the user's function that makes the results
  * @property {() => import('./step_meter').StepMeter} [measure] for a flow: has its steps measured from now on
  */
 
 const FAILED = -1;
+const CALL_FIELDS = 2;
 const MAX_DELAY_MS = 2;
 // The clock is read after up to MOST_CALLS calls, as long as these take less than QUICK_MS together.
 const MOST_CALLS = 8;
@@ -46,6 +49,8 @@ class BlockRunner extends BoltRunner {
   /** @type {number[]} */
   #counts = []; // for each answered row that is not sent yet, the number of its results
   #text = ''; // their values, each after a comma
+  /** @type {unknown[]} */
+  #plain = []; // the results of the rows behind these, one each; they are encoded together
   #calls = 1;
 
   /**
@@ -55,11 +60,13 @@ class BlockRunner extends BoltRunner {
    */
   compute(block) {
     if (block.first !== this.#first) [this.#first, this.#next] = [block.first, 0];
+    const takesValues = !this.#isVectorized && this.#computing.called !== undefined && !this.tuples.decodes(block.source, CALL_FIELDS);
     let sent = performance.now();
     let later;
     for (let before = sent; this.#next < block.rows && later === undefined; ) {
       for (let left = this.#calls; left > 0 && this.#next < block.rows && later === undefined; left--) {
-        later = this.#isVectorized ? this.#callAll(block) : this.#call(block);
+        if (takesValues) later = this.#callWithValues(block);
+        else later = this.#isVectorized ? this.#callAll(block) : this.#call(block);
       }
       const now = performance.now();
       this.#calls = now - before < QUICK_MS ? Math.min(2 * this.#calls, MOST_CALLS) : 1;
@@ -95,6 +102,36 @@ class BlockRunner extends BoltRunner {
   }
 
   /**
+   * Does the same as #call for a function of SQL whose arguments need no conversion, without a Tuple and a text for each row.
+   * @param {Block} block
+   */
+  #callWithValues({ values, width }) {
+    const called = /** @type {Function} */ (this.#computing.called);
+    const from = this.#next * width;
+    let returned;
+    try {
+      returned = (width === 1 ? called(values[from]) : called(...values.slice(from, from + width))) ?? null;
+      if (isThenable(returned)) return this.limit.watch(Promise.resolve(returned), {}, this.#addResult, this.#fail);
+    } catch (error) {
+      return this.#fail(error);
+    }
+    if (!isPlain(returned)) return this.#addResult(returned);
+    this.#plain.push(returned);
+    this.#next += 1;
+    return undefined;
+  }
+
+  /** @param {unknown} result of a function of SQL */
+  #addResult = (result) => this.#add([[result ?? null, null]]);
+
+  #encodePlain() {
+    if (this.#plain.length === 0) return;
+    this.#text += `,${JSON.stringify(this.#plain).slice(1, -1)}`;
+    for (let left = this.#plain.length; left > 0; left--) this.#counts.push(1);
+    this.#plain = [];
+  }
+
+  /**
    * Calls a vectorized function. After an exception it gets each half, to find the rows that fail.
    * @param {Block} block
    */
@@ -104,7 +141,7 @@ class BlockRunner extends BoltRunner {
     const failed = (/** @type {unknown} */ error) => (count === 1 ? this.#fail(error) : void this.#ends.push(end, end - (count >> 1)));
     const done = (/** @type {unknown} */ returned) => {
       try {
-        for (const result of columnOf(returned, count)) this.#add([[result ?? null, null]]);
+        for (const result of columnOf(returned, count)) this.#addResult(result);
       } catch (error) {
         while (this.#next < end) this.#fail(located(error, this.#computing.origin));
       }
@@ -127,6 +164,7 @@ class BlockRunner extends BoltRunner {
     } catch (error) {
       return this.#fail(located(error, this.#computing.origin));
     }
+    this.#encodePlain();
     this.#text += text;
     this.#counts.push(results.length);
     this.#next += 1;
@@ -139,12 +177,14 @@ class BlockRunner extends BoltRunner {
    */
   #fail = (error) => {
     this.session.error(error, { tupleId: String(this.#first) });
+    this.#encodePlain();
     this.#counts.push(FAILED);
     this.#next += 1;
     this.#send();
   };
 
   #send() {
+    this.#encodePlain();
     if (this.#counts.length === 0) return;
     const rows = this.#counts.every((count) => count === 1) ? this.#counts.length : `[${this.#counts}]`;
     this.session.sendText(`{"command":"results","id":${this.#first},"rows":${rows},"block":[${this.#text.slice(1)}]}`);

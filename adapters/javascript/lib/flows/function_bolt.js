@@ -38,7 +38,7 @@ function functionBolt(called, prepared) {
     process: (/** @type {unknown} */ call, /** @type {BoltContext} */ ctx) => runStages([() => row(call)], [], ctx),
   });
   made.warnsOfTypes = false; // the user can't declare its fields
-  made.computing = { row, columns, origin: called };
+  made.computing = { row, columns, called, origin: called };
   return made;
 }
 

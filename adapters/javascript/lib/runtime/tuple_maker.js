@@ -47,6 +47,16 @@ class TupleMaker {
   }
 
   /**
+   * Reports whether make converts any value of a tuple with so many.
+   * @param {Source} source
+   * @param {number} size
+   */
+  decodes(source, size) {
+    this.#choose(source, size);
+    return this.#decode !== undefined;
+  }
+
+  /**
    * @param {Source} source
    * @param {number} size
    */

@@ -79,9 +79,10 @@ module Gstorm
           while (row += 1) < to
             begin
               result = #{is_top_method ? "self.#{@function.name}" : "function.call"}(#{arguments})
-              next bolt.gstorm_add(result) unless Integer === result
-
-              plain << result
+              if Integer === result then plain << result
+              elsif result.instance_of?(String) && result.ascii_only? then plain << result + "" # a copy, in a third of the time of dup
+              else bolt.gstorm_add(result)
+              end
             rescue StandardError, ScriptError, SystemStackError => e
               failed.call(e)
             end
