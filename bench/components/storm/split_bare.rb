@@ -2,7 +2,6 @@
 # It runs the handler as a method of its bolt. It checks and encodes each result at once, because the next call may change the Strings, and
 # other values need a conversion. It has no time limit, no emit, ack or fail for the handler, and no other shape of results.
 require "json"
-")}
 
 Tuple = Struct.new(:sentence)
 GENERATOR = JSON::State.new
