@@ -59,7 +59,7 @@ func (b *nativeBolt) mapRows() {
 	n, filtered := m.bolt.MapRows(source, &m.rows, min(b.untimed, tree.MostShared-r.Len()), &r.Block)
 	before := len(r.Stamps)
 	r.Stamps = b.cursor.TakeRows(n, m.rows, r.Stamps)
-	r.Stamps = r.Stamps[:before+len(without(r.Stamps[before:], filtered))]
+	r.Stamps = removeStamps(r.Stamps, before, filtered)
 	if m.refusals++; n > 0 {
 		m.refusals = 0
 	}
@@ -68,13 +68,13 @@ func (b *nativeBolt) mapRows() {
 	b.sendFullRows()
 }
 
-// without removes the stamps at some places, which are in order.
-func without(stamps []acker.Stamp, places []int) []acker.Stamp {
+// removeStamps removes stamps in place. Their places are in ascending order, and count from the index first.
+func removeStamps(stamps []acker.Stamp, first int, places []int) []acker.Stamp {
 	if len(places) == 0 {
 		return stamps
 	}
-	kept := stamps[:0]
-	for i, stamp := range stamps {
+	kept := stamps[:first]
+	for i, stamp := range stamps[first:] {
 		if len(places) > 0 && places[0] == i {
 			places = places[1:]
 		} else {

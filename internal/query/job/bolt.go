@@ -255,13 +255,16 @@ func (q *query) Open(_ context.Context, task *gstorm.TaskContext) error {
 	return nil
 }
 
-// isPlain reports whether the values of an input's tuples are its rows as they are, and nothing has to look at them before the flow.
+// isPlain reports whether the flow can take the values of an input's tuples directly, without a copy, a conversion or a check.
 func (q *query) isPlain(input int) bool {
 	in := q.stage.Inputs[input]
 	isWatched := q.numbers.columns != nil || q.offsets.places != nil
 	hasOrigin := q.form.IsEvents() || q.captured[input].MarksSnapshots()
 	hasChanges := in.Table != nil && in.Table.Changes
-	return slices.Equal(q.sources[input].Fields, inputFields(in)) && q.typed[input] == nil && !isWatched && !hasOrigin && !hasChanges
+	hasLayoutOfRow := slices.Equal(q.sources[input].Fields, inputFields(in))
+	needsConversion := q.typed[input] != nil || hasChanges
+	needsInspection := isWatched || hasOrigin
+	return hasLayoutOfRow && !needsConversion && !needsInspection
 }
 
 // checkedTypes returns those of an input's types whose columns the query reads. Other columns are not decoded from blocks, so they must
@@ -492,11 +495,11 @@ func (q *query) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collecto
 // stateless is the bolt of a stage without state, which can also take the rows of blocks without a call for each.
 type stateless struct {
 	*query
-	pipeline *pipeline.Pipeline // nil: the stage is none
+	pipeline *pipeline.Pipeline // nil: the stage can't run as a pipeline
 	tuple    gstorm.Tuple       // for Read
 }
 
-// EmitBy is query.EmitBy.
+// EmitBy calls query.EmitBy, and creates the pipeline.
 func (s *stateless) EmitBy(emit func(at int64, values []any)) {
 	s.query.EmitBy(emit)
 	if !s.plan.Ticks && !s.plan.ReadsClock {
@@ -504,7 +507,7 @@ func (s *stateless) EmitBy(emit func(at int64, values []any)) {
 	}
 }
 
-// MapRows is pipeline.Pipeline.Run for the host.
+// MapRows runs rows through the pipeline, as pipeline.Pipeline.Run describes. Without a pipeline it takes no row.
 func (s *stateless) MapRows(source *gstorm.Source, rows *packed.Rows, most int, results *packed.Block) (n int, filtered []int) {
 	s.tuple.Source = source
 	if s.pipeline == nil || s.inputOf(&s.tuple) != 0 {
@@ -513,7 +516,7 @@ func (s *stateless) MapRows(source *gstorm.Source, rows *packed.Rows, most int, 
 	return s.pipeline.Run(rows, most, results)
 }
 
-// Read implements pipeline.Ends.
+// Read implements pipeline.Codec.
 func (s *stateless) Read(row []byte) value.Row {
 	if s.plain[0] {
 		if values, ok := s.viewers[0].Values(row); ok {
@@ -529,7 +532,7 @@ func (s *stateless) Read(row []byte) value.Row {
 	return changes[0].Row
 }
 
-// Write implements pipeline.Ends.
+// Write implements pipeline.Codec.
 func (s *stateless) Write(result value.Row, to *packed.Block) bool {
 	if s.stage.Call == nil || s.fromSnapshot {
 		return to.Add(s.exported(result)) == nil

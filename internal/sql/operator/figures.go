@@ -41,7 +41,7 @@ func (f *Flow) Observe() {
 	}
 }
 
-// Probe returns that of a node after Observe.
+// Probe returns the probe that measures the node. Flow.Observe must have been called.
 func (n *Node) Probe() *probe.Probe { return &n.figures.Probe }
 
 // SampleInput notes the key and the operands of a row that a node is about to get.

@@ -58,7 +58,7 @@ func (p *Project) Apply(c *Context, _ int, changes []Change) []Change {
 	return changes
 }
 
-// Fill sets the values of the result for a row.
+// Fill computes the columns for the input row from, and stores them in row.
 func (p *Project) Fill(row, from value.Row) {
 	for k, column := range p.Columns {
 		var v any

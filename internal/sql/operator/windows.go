@@ -73,7 +73,7 @@ func (w *Windows) windowsOf(p pane) []value.Row {
 	return w.windows
 }
 
-// First returns the values of the first window of a row, which must not be changed. It does not ask whether the row is late.
+// First returns the values of a row's first window. The caller must not change them. First does not check whether the row is late.
 func (w *Windows) First(row value.Row) value.Row { return w.windowsOf(w.paneOf(row))[0] }
 
 // Apply implements Operator.

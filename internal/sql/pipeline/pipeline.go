@@ -11,18 +11,18 @@ import (
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
-// Ends converts the rows before and after a Pipeline. Its methods may call value.Fail.
-type Ends interface {
+// Codec decodes the input of a Pipeline, and encodes its results. Its methods may call value.Fail.
+type Codec interface {
 	// Read returns the input of the flow for a packed row; nil: the row needs Flow.Push.
 	Read(row []byte) value.Row
 	// Write adds a result to a block, and keeps nothing of it. If it returns false, it has added nothing, and the row needs Flow.Push.
 	Write(result value.Row, to *packed.Block) bool
 }
 
-// Pipeline shares the operators and the figures of a flow. One goroutine uses both.
+// Pipeline shares its operators and their statistics with a flow, so the same goroutine must use both.
 type Pipeline struct {
 	context  *operator.Context
-	ends     Ends
+	codec    Codec
 	steps    []step
 	passed   int // how many steps the current row has passed; -1: there is no such row
 	filtered []int
@@ -38,13 +38,13 @@ type step struct {
 	row     value.Row // for the results of project, with room for the values of a window
 }
 
-// New returns the pipeline of a flow with a root and a context, after Flow.Observe and Flow.Borrow; nil: the flow is none.
-// Its expressions must not read the processing time.
-func New(root *operator.Node, c *operator.Context, ends Ends) *Pipeline {
+// New returns the pipeline for the flow with this root and context, or nil if that flow can't run as a pipeline.
+// The caller must have called Flow.Observe and Flow.Borrow. The flow's expressions must not read the processing time.
+func New(root *operator.Node, c *operator.Context, codec Codec) *Pipeline {
 	if c.Budget != nil || !c.Values.Reuse {
 		return nil
 	}
-	p := &Pipeline{context: c, ends: ends}
+	p := &Pipeline{context: c, codec: codec}
 	if !p.addSteps(root) {
 		return nil
 	}
@@ -80,13 +80,13 @@ func (p *Pipeline) Run(rows *packed.Rows, most int, results *packed.Block) (n in
 	_ = value.Catch(func() { // Flow.Push reports the error
 		for rest := *rows; n < most && rest.More(); n++ {
 			p.passed = -1
-			row := p.ends.Read(rest.Next())
+			row := p.codec.Read(rest.Next())
 			if row == nil {
 				return
 			}
 			if row = p.resultOf(row); row == nil {
 				p.filtered = append(p.filtered, n)
-			} else if !p.ends.Write(row, results) {
+			} else if !p.codec.Write(row, results) {
 				return
 			}
 			rows.Bytes = rest.Bytes
@@ -132,7 +132,7 @@ func (p *Pipeline) resultOf(row value.Row) value.Row {
 	return row
 }
 
-// uncount takes the current row out of the figures.
+// uncount removes the current row from the statistics, because Flow.Push will count it again.
 func (p *Pipeline) uncount() {
 	for i, s := range p.steps[:min(p.passed+1, len(p.steps))] {
 		if s.probe.In--; i < p.passed {

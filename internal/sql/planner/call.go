@@ -201,7 +201,7 @@ func (p *passedRows) result(returned any) any {
 	switch given := returned.(type) {
 	case json.Number:
 		n, isInteger := value.ShortInteger(string(given))
-		if isInteger && to.Kind == value.Integer && fitsBits(n, to.Precision) {
+		if isInteger && to.Kind == value.Integer && value.FitsBits(n, to.Precision) {
 			return box.ScratchInt(&p.context.Values, n)
 		}
 		if isInteger {

@@ -310,7 +310,7 @@ func reader(index int, c syntax.Column, changes, inferred bool, ints *box.Scratc
 			case string: // as in CSV
 				n, ok = value.ShortInteger(text)
 			}
-			if ok && fitsBits(n, int(precision)) {
+			if ok && value.FitsBits(n, int(precision)) {
 				return box.ScratchInt(ints, n)
 			}
 			return convert(tuple)
@@ -326,12 +326,6 @@ func reader(index int, c syntax.Column, changes, inferred bool, ints *box.Scratc
 		}
 	}
 	return convert
-}
-
-// fitsBits reports whether a number is in the range of an integer type with a precision.
-func fitsBits(n int64, precision int) bool {
-	unused := -precision & 63
-	return n<<unused>>unused == n
 }
 
 // converter converts a value of a tuple to the type of its column. The deletes among changes have only their keys.

@@ -120,13 +120,19 @@ func toNumber(v any, to *Type) any {
 	if !is {
 		n, err = Round(ToDecimal(v), 0, apd.RoundHalfUp).Int64()
 	}
-	if unused := 64 - to.Precision; err != nil || to.Precision > 0 && n<<unused>>unused != n {
+	if err != nil || !FitsBits(n, to.Precision) {
 		Fail("%s is too large for %s", Show(v), to)
 	}
 	if is {
 		return v
 	}
 	return n
+}
+
+// FitsBits reports whether n is in the range of an integer type with a precision of 1 to 64 bits. 0 stands for 64.
+func FitsBits(n int64, precision int) bool {
+	unused := -precision & 63
+	return n<<unused>>unused == n
 }
 
 // exactNumber is Number for a string, but also keeps the digits of one with an exponent, as Python writes small decimals.

@@ -35,7 +35,7 @@ func varint(text []byte) (n int64, size int) {
 	return varintOf(w & (ends ^ (ends - 1))), bits.TrailingZeros64(ends)/8 + 1
 }
 
-// varintOf returns the number whose bytes are those of a word, from the lowest on.
+// varintOf decodes a varint of at most eight bytes from a little-endian word, whose other bytes are zero.
 func varintOf(w uint64) int64 {
 	w = w&0x007f007f007f007f | w&0x7f007f007f007f00>>1
 	w = w&0x00003fff00003fff | w&0x3fff00003fff0000>>2

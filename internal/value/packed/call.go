@@ -10,7 +10,7 @@ import (
 // The call of a function of SQL is a row of a list with the arguments, and of a string that comes back with the result. These functions
 // handle the usual calls without a reader.
 
-// callStart is the number of bytes before the arguments of a call that has less than 128.
+// callStart is the number of bytes before the arguments of a call with fewer than 128 arguments.
 const callStart = 4
 
 // AddCall is Add for a call.
@@ -27,7 +27,7 @@ func (b *Block) AddCall(arguments []any, text string) (err error) {
 	return nil
 }
 
-// usualArguments returns the number of arguments of a call that begins as most do; -1: it does not.
+// usualArguments returns the number of arguments of a call; -1: the row is no call, or its arguments do not begin at callStart.
 func usualArguments(row []byte) int {
 	if len(row) < callStart || [3]byte(row) != [3]byte{ofValues, 2, tagList} || row[3] >= 0x80 {
 		return -1

@@ -20,7 +20,7 @@ const { isThenable } = require('../runtime/thenable');
  */
 
 const FAILED = -1;
-const CALL_FIELDS = 2;
+const CALL_FIELDS = 2; // the tuple of a call has the arguments and the row
 const MAX_DELAY_MS = 2;
 // The clock is read after up to MOST_CALLS calls, as long as these take less than QUICK_MS together.
 const MOST_CALLS = 8;
@@ -50,7 +50,7 @@ class BlockRunner extends BoltRunner {
   #counts = []; // for each answered row that is not sent yet, the number of its results
   #text = ''; // their values, each after a comma
   /** @type {unknown[]} */
-  #plain = []; // the results of the rows behind these, one each; they are encoded together
+  #plain = []; // the results of later rows, one for each row, which are not encoded yet
   #calls = 1;
 
   /**

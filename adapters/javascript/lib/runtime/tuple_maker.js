@@ -47,7 +47,7 @@ class TupleMaker {
   }
 
   /**
-   * Reports whether make converts any value of a tuple with so many.
+   * Reports whether make converts the values of tuples with this source and size.
    * @param {Source} source
    * @param {number} size
    */

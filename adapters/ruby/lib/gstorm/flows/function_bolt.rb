@@ -80,7 +80,7 @@ module Gstorm
             begin
               result = #{is_top_method ? "self.#{@function.name}" : "function.call"}(#{arguments})
               if Integer === result then plain << result
-              elsif result.instance_of?(String) && result.ascii_only? then plain << result + "" # a copy, in a third of the time of dup
+              elsif result.instance_of?(String) && result.ascii_only? then plain << result + "" # a copy, because the next call may change it
               else bolt.gstorm_add(result)
               end
             rescue StandardError, ScriptError, SystemStackError => e
