@@ -17,7 +17,9 @@ class FastPathTest < Minitest::Test
     "\"caf\\u00e9\".encode('UTF-16LE')", "'abc'.dup.force_encoding('UTF-16LE')", "%(\"quoted\" \\\\ \\n\\t\\0\\x1f\\x7f/</script>)", "'x' * 70_000",
     "Array.new(300) { |i| [i.to_s] }", "[['a'], ['b'], :c]", "%w[a b]", "['a', '\"],[\"']", "%w[a \\\\]", "['a', \"caf\\u00e9\"]", "['a', Text.new('sub')]",
     *["['c']", "[:c]", "[1]", "[nil]", "[['c']]", "[]", "['c', 'd']", "'c'", "[Time.at(0, in: 'UTC')]", "[Text.new('sub')]", "[\"caf\\u00e9 \\\"\"]", "[\"caf\\xE9\"]",
-      "[\"caf\\xE9\".b]", "[\"caf\\u00e9\".encode('ISO-8859-1')]"].map { |last| "[['a'], ['b'], #{last}]" }
+      "[\"caf\\xE9\".b]", "[\"caf\\u00e9\".encode('ISO-8859-1')]", "[Object.new]", "[Set[1]]", "[{ a: Time.at(0, in: 'UTC') }]", "[Float::NAN]", "[2**70]",
+      "[Date.new(2026, 3, 2)]", "[Own.new]"].map { |last| "[['a'], ['b'], #{last}]" },
+    *["Time.at(0, in: 'UTC')", "Object.new", "1.5", "['c']", "Own.new"].map { |last| "['a', #{last}]" }
   ].freeze
 
   # Other statements in handlers.
@@ -30,7 +32,9 @@ class FastPathTest < Minitest::Test
     "ack(t); 'after an ack'", "fail(t); 'after a fail'", "ack(@first); 'x'", "fail(@first); 'x'", "emit 'before'; raise 'oh'", "raise ArgumentError",
     "Integer('x')", "no_such_method", "raise NotImplementedError", "def self.deeper = deeper; deeper", "log.info 'text'; 'x'", "emit; nil",
     "Thread.new { emit 'thread' }.join; nil", "Thread.new { emit 'thread', anchor: t; ack(t) }.join; 'x'", "emit 'x', stream: :none; nil",
-    "(@kept ||= []) << t; @kept.each { |kept| fail(kept) }; nil", "text = +'changed'; emit text; text << ' later'; nil", "return 'returned'"
+    "(@kept ||= []) << t; @kept.each { |kept| fail(kept) }; nil", "text = +'changed'; emit text; text << ' later'; nil", "return 'returned'",
+    *["ack(t)", "fail(t)", "emit 'before'", "ack(@first)", "log.info 'text'", "nil", "nil"].map { |before| "#{before}; [['a'], ['b'], ['c']]" },
+    "(@text ||= +'') << 'x'; [[@text]] * 3", "@text << 'y'; [[@text]] * 3", "[Object.new.to_json.size.positive?]"
   ].freeze
 
   CODES = [*VALUES, *DOINGS.flat_map { |doing| VALUES.map { |value| format(doing, value) } }, *ODD].freeze
@@ -41,7 +45,8 @@ class FastPathTest < Minitest::Test
       require "gstorm"
       require "set"
       class Text < String; def to_json(*) = '"own"'; end
-      Gstorm::BoltCollector.prepend(Module.new { def answer(*) = false; def emit_text(*) = false }) unless #{fast}
+      class Own; def to_json = "[1]"; end
+      Gstorm::BoltCollector.prepend(Module.new { def columns = nil; def answer(*) = false; def emit_text(*) = false }) unless #{fast}
       class B < Gstorm::Bolt
         on_receive(#{options}) { |t| @first ||= t; eval(t.word) }
       end
@@ -88,6 +93,7 @@ class FastPathTest < Minitest::Test
       require "gstorm"
       require "set"
       class Text < String; def to_json(*) = '"own"'; end
+      class Own; def to_json = "[1]"; end
       Gstorm::SpoutCollector.prepend(Module.new { def emit_plain(*) = false }) unless #{fast}
       class S < Gstorm::#{base}
         SENDING = #{SENDING.inspect}

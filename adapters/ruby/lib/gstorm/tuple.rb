@@ -117,10 +117,13 @@ module Gstorm
     def id = @id.to_s
     alias gstorm_id id
 
-    def initialize(id, values)
+    # Initializes the tuple, and returns it. Loops call allocate and this method, because new takes longer to call a method of Ruby.
+    def gstorm_fill(id, values)
       @id = id
       @values = values
+      self
     end
+    alias initialize gstorm_fill
 
     def fields = gstorm_class.fields
 

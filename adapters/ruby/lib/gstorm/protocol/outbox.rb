@@ -24,6 +24,9 @@ module Gstorm
     # together only the last one of each value is sent.
     MANY = 2000
 
+    # Without state, how many tuples are answered before the length of their texts is compared with LIMIT.
+    SOME = 128
+
     TERMINATOR = "\nend\n".b.freeze
 
     # A Proc that is called before each write. It returns a message to write first, or nil.
@@ -31,6 +34,9 @@ module Gstorm
 
     # The TupleTexts by which a handler emits texts that are anchored to its tuple.
     attr_reader :texts
+
+    # See answer_from.
+    attr_writer :answered
 
     # Whether more input waits for the handlers' thread.
     attr_writer :busy
@@ -131,6 +137,13 @@ module Gstorm
       flush if text && text.bytesize >= LIMIT
     end
 
+    # Returns an Array for a caller that has no time to call answer. For this id and each next one, it appends a complete text to the Array, and
+    # then sets answered. The Array is valid until answer is called or a handler emits.
+    def answer_from(id)
+      skip_to(id) unless id == @answered + 1
+      @texts.completed
+    end
+
     # Sends the answer to a command, together with the collected messages.
     def sync
       @lock.synchronize do
@@ -149,7 +162,7 @@ module Gstorm
       return if @answered == @acked && @texts.empty? && !@effects&.any?
 
       @since ||= now
-      return if @effects && @effects.size < MANY
+      return if @effects ? @effects.size < MANY : @answered - @acked < SOME
 
       @lock.synchronize do
         add_answers

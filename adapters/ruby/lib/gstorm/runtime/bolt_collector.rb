@@ -1,18 +1,19 @@
 # frozen_string_literal: true
 
+require "gstorm/protocol/columns"
 require "gstorm/runtime/collector"
 
 module Gstorm
   # Emits, acks and fails tuples for a bolt.
   class BoltCollector < Collector
-    # Fewer returned tuples are cheaper as they are than as a column.
-    MIN_COLUMN = 3
+    # The Columns of the default stream; nil: results can't be sent as columns.
+    attr_reader :columns
 
     def initialize(...)
       super
       @texts = @outbox.texts
       @result_arity = @arity
-      @sends_columns = @arity == 1 && @session.feature?("columns")
+      @columns = (Columns.make if @arity == 1 && @session.feature?("columns"))
       @awaits_true = @awaits_false = true # answer leaves the first of each to its caller: see second_boolean?
       @order = Mutex.new if @session.classic?
     end
@@ -46,8 +47,7 @@ module Gstorm
       return false if tuple.gstorm_settled
 
       if output
-        text = column_text(id, output, each) if @sends_columns && output.is_a?(Array)
-        text ||= result_text(id, output, each) or return false
+        text = result_text(id, output, each) or return false
       elsif @awaits_false && !output.nil?
         return false
       end
@@ -67,7 +67,7 @@ module Gstorm
     end
 
     # Makes answer leave all output to its caller, which checks it first.
-    def leave_results = @result_arity = @sends_columns = nil
+    def leave_results = @result_arity = @columns = nil
 
     # Only the first ack or fail of a tuple has an effect.
     def ack(tuple)
@@ -84,25 +84,11 @@ module Gstorm
 
     # Returns the output of a handler as TupleTexts has it, or nil if it needs a conversion or a check.
     def result_text(id, output, each)
-      return if each
+      return @columns&.of_values(id, output) if each
       return rows_text(id, output[0].is_a?(Array) ? output : [output]) if output.is_a?(Array)
 
       is_first_true = @awaits_true && true == output
       rows_text(id, [[output]]) unless is_first_true
-    end
-
-    # Like result_text, for an Array of tuples that have one String each. It is one method, because a split spends much of its time here.
-    def column_text(id, output, each)
-      column = output
-      unless each
-        return unless output.size >= MIN_COLUMN && output[0].is_a?(Array) && output[0][0].is_a?(String)
-
-        column, other_column = output.transpose # the fastest check that all rows have the same size
-        return if other_column
-      end
-      WireValues.text_with_strings([id, 1, column], column) if !column.empty? && column.size <= MAX_ROWS
-    rescue IndexError, TypeError
-      nil
     end
 
     def rows_text(id, rows)

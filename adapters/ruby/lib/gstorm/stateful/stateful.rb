@@ -142,7 +142,7 @@ module Gstorm
         while i < count
           look += @gstorm_collector.pace if i == look
           @gstorm_plain_id = id = first + i
-          @gstorm_tuple = tuple = tuples.make(id, rows[i])
+          @gstorm_tuple = tuple = tuples.allocate.gstorm_fill(id, rows[i])
           slots = keys[i]
           i += 1
           if @gstorm_has_undone

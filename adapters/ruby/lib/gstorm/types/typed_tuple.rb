@@ -51,11 +51,13 @@ module Gstorm
     # The values as they have arrived.
     attr_reader :gstorm_row
 
-    def initialize(id, row)
+    def gstorm_fill(id, row)
       @id = id
       @gstorm_row = row
       @values = [*row]
+      self
     end
+    alias initialize gstorm_fill
 
     def gstorm_digits(place)
       value = @values[place]
