@@ -345,11 +345,18 @@ func (d *decoder) bytes(p part) []byte {
 func (d *decoder) name(p part) string { return d.names.of(d.bytes(p)) }
 
 // names keeps up to maxNames strings that are sent repeatedly, so that they are not allocated each time.
-type names struct{ kept map[string]string }
+type names struct {
+	kept map[string]string
+	last string // what of has found last, which is usually asked for again
+}
 
 // of returns b as a string.
 func (n *names) of(b []byte) string {
+	if n.last == string(b) {
+		return n.last
+	}
 	if s, ok := n.kept[string(b)]; ok {
+		n.last = s
 		return s
 	}
 	if n.kept == nil {

@@ -30,6 +30,7 @@ module Gstorm
       @timers = nil # the timers that the handler has set, as in an element of @changes
       @sets_timers = false # whether any handler has done so
       @texts = []
+      @has_texts = false # whether @texts has ever had JSON text, and not only Arrays and nil
       @last = @taken = 0 # the last tuple that was answered, and the last one that add_to has taken
     end
 
@@ -92,6 +93,7 @@ module Gstorm
         text = take_rows(text) if @rows
         return answer_all(id, text) unless id == @last + 1 && @emits.empty?
       end
+      @has_texts = true if text
       @texts << (@plain || text)
       @last = id
       @tuple = @plain = nil
@@ -143,17 +145,23 @@ module Gstorm
 
     # Returns JSON texts for a list that has such texts and Arrays. Mostly one call encodes them all.
     def encoded(texts)
-      return texts if texts.all?(String)
-      return texts.map { |text| text.is_a?(String) ? text : WireValues::PLAIN.generate(text) } unless texts.all?(Array)
+      return texts if texts.empty? || @has_texts && texts.all?(String)
+      return [elements_of(texts)] if !@has_texts || texts.all?(Array)
 
-      [WireValues::PLAIN.generate(texts)[1...-1]]
+      texts.map { |text| text.is_a?(String) ? text : WireValues::PLAIN.generate(text) }
+    end
+
+    # Returns the JSON text of a list without its brackets.
+    def elements_of(list)
+      text = WireValues::PLAIN.generate(list)
+      text.byteslice(1, text.bytesize - 2).tap { text.clear }
     end
 
     # Moves @plain to the beginning of @rows.
     def encode_plain
       rows = @plain&.drop(1) or return
       @plain = nil
-      @rows = [WireValues::PLAIN.generate(rows)[1...-1], *@rows].join(",")
+      @rows = [elements_of(rows), *@rows].join(",")
     end
 
     def changes_of(slots)
@@ -173,7 +181,7 @@ module Gstorm
         batch.set_timers(",#{timers.values.join(",")}") unless timers.empty?
       end
       records = last.values
-      unless records.all?(Array)
+      if @states.any?(&:puts_texts?) && !records.all?(Array)
         batch.put(",#{records.grep(String).join(",")}")
         records = records.grep(Array)
       end
@@ -182,7 +190,7 @@ module Gstorm
 
     def put_records(batch, records)
       shapes = @states.flat_map(&:shapes)
-      return batch.put(",#{encoded(records)[0]}", shapes) if @sends_records
+      return batch.put(",#{elements_of(records)}", shapes) if @sends_records
 
       records.each do |number, key, *values|
         name, *members = shapes[number]

@@ -45,7 +45,11 @@ module Gstorm
       @shape = nil # that of the state, from the first value on that is watched as a RECORD
       @ttl = state.ttl
       @takes_scalars = !state.conversion
+      @puts_texts = false
     end
+
+    # Whether change has ever returned JSON text, and not only records.
+    def puts_texts? = @puts_texts
 
     # The state's two elements in the shapes of a message: that for a single value, and that for a record.
     def shapes = [[@state.name], [@state.name, *@shape&.keys]]
@@ -192,12 +196,16 @@ module Gstorm
 
     # Returns the change of a deleted value or of a collection. No later change replaces the edits of a collection.
     def valueless_change(slots)
+      @puts_texts = true
       return [slots[KeySlots::NUMBER] + @number, "[\"#{@state.name}\",#{KeySlots.json(slots)}]"] unless @state.collection
 
       edits = slots[@value].gstorm_edits
       edits ? [Object.new, text_put(slots, edits)] : NONE
     end
 
-    def text_put(slots, text) = "[\"#{@state.name}\",#{KeySlots.json(slots)},#{text}]"
+    def text_put(slots, text)
+      @puts_texts = true
+      "[\"#{@state.name}\",#{KeySlots.json(slots)},#{text}]"
+    end
   end
 end
