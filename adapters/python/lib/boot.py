@@ -7,6 +7,7 @@
 The topology's file is loaded as a module of its own, so `__name__ == "__main__"` is false in it. Any Python 3 can parse this
 file, so that a version that is too old gets the message below.
 """
+import gc
 import os
 import sys
 
@@ -16,6 +17,8 @@ if sys.version_info < (3, 9):
 
 
 def main() -> None:
+    collects = gc.isenabled()
+    gc.disable()  # see Main.run
     here = os.path.dirname(os.path.abspath(__file__))
     if sys.path[0] != here:  # with PYTHONSAFEPATH Python doesn't add it
         sys.path.insert(0, here)
@@ -30,7 +33,7 @@ def main() -> None:
 
     from gstorm_boot.main import Main
 
-    Main(sys.argv[1:], streams, here).run()
+    Main(sys.argv[1:], streams, here).run(collects)
 
 
 if __name__ == "__main__":  # false in processes that multiprocessing starts

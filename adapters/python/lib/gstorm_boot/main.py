@@ -1,6 +1,7 @@
 """Starts the library, after boot.py has secured the descriptors."""
 from __future__ import annotations
 
+import gc
 import os
 import sys
 
@@ -21,8 +22,8 @@ class Main:
         self._streams = streams
         self._here = here
 
-    def run(self) -> None:
-        """Runs the library and ends the process with its exit status."""
+    def run(self, collects: bool) -> None:
+        """Runs the library and ends the process with its exit status. collects: whether to enable the garbage collector."""
         try:
             options = Options.parse(self._argv)
         except UsageError as error:
@@ -33,6 +34,9 @@ class Main:
         from gostorm.diagnostics.breakpoints import explain_breakpoints
 
         explain_breakpoints(options.components[0] if options.mode == "task" else "COMPONENT")
+        gc.freeze()  # the modules so far stay to the end, and collections would visit them for a tenth of a short task's time
+        if collects:
+            gc.enable()
         if options.mode == "task":
             self._task(options, mismatch)
         elif options.mode == "preload":

@@ -2,18 +2,15 @@
 from __future__ import annotations
 
 import json
-from decimal import Decimal
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Sequence
 
 from gostorm.bolt import CONCURRENCY_CONFIG, Bolt
 from gostorm.describe.error_rules import resolve_names
 from gostorm.errors import EmitError
-from gostorm.field_types.casting import field_cast
-from gostorm.flows.flow_bolt import FlowHandler
 from gostorm.protocol.data_values import plain_data
 from gostorm.protocol.wire_values import load, restored_bytes
-from gostorm.runtime.handler import Handler, own_annotations
+from gostorm.runtime.handler import Handler, ValuesHandler, own_annotations
 from gostorm.spec import Spec
 
 if TYPE_CHECKING:
@@ -67,6 +64,7 @@ class FunctionBolt(Bolt):
         self.call = self._call_with_casts if self.casts else self.function
         self._arrays = _array_parameters(self.function) if self.is_vectorized else []
         if self.casts:
+            self._decimal = import_module("decimal").Decimal
             self._task.session.load = _load_exactly
         if conf.get(CONCURRENCY_CONFIG, 1) != 1:
             from gostorm.flows.arrival_order import in_arrival_order
@@ -108,11 +106,11 @@ class FunctionBolt(Bolt):
 
     @classmethod
     def gostorm_features(cls) -> Sequence[str]:
-        return ("block",)
+        return ("block", "integers")
 
     @classmethod
     def gostorm_handler(cls) -> Handler:
-        return FlowHandler(FunctionBolt.process, is_method=True)
+        return ValuesHandler(FunctionBolt.process, is_method=True)
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:
@@ -129,8 +127,8 @@ class FunctionBolt(Bolt):
         yield [await result if hasattr(result, "__await__") else result, row]
 
     def _cast(self, arguments: Sequence[Any]) -> list[Any]:
-        casts = self.casts
-        return [casts[place](_restored(value, Decimal)) if place in casts else _restored(value, float)
+        casts, decimal = self.casts, self._decimal
+        return [casts[place](_restored(value, decimal)) if place in casts else _restored(value, float)
                 for place, value in enumerate(arguments)]
 
     def _call_with_casts(self, *arguments: Any) -> Any:
@@ -144,11 +142,19 @@ def _array_parameters(function: Callable[..., Any]) -> list[int]:
             if "ndarray" in str(annotations.get(name)).lower()]
 
 
-def spec_of(component_id: str, function: Callable[..., Any]) -> Spec:
-    """Returns the bolt of a function."""
+def _casts_of(function: Callable[..., Any]) -> dict[int, Callable[[Any], Any]]:
+    """Returns FunctionBolt.casts."""
     handler = Handler(function, is_method=False)
     names = [*handler.names, *handler.optional]
-    casts = {names.index(name): field_cast(name, declared, function, keeps_objects=True)
-             for name, declared in handler.types(names).items()}
-    members = {"function": staticmethod(function), "casts": casts}
+    types = handler.types(names)
+    if not types:
+        return {}
+    from gostorm.field_types.casting import field_cast  # its modules take a tenth of the start
+
+    return {names.index(name): field_cast(name, declared, function, keeps_objects=True) for name, declared in types.items()}
+
+
+def spec_of(component_id: str, function: Callable[..., Any]) -> Spec:
+    """Returns the bolt of a function."""
+    members = {"function": staticmethod(function), "casts": _casts_of(function)}
     return Spec(type(getattr(function, "__name__", "function"), (FunctionBolt,), members), "bolt", name=component_id)

@@ -5,30 +5,19 @@ from gostorm.bolt import CONCURRENCY_CONFIG, Bolt
 from gostorm.flows.flow_code import last_function, process_of
 from gostorm.flows.step_meter import Point, StepMeter
 from gostorm.protocol.wire_values import load_tagged
-from gostorm.runtime.handler import Handler
+from gostorm.runtime.handler import Handler, ValuesHandler
 from gostorm.spec import Spec
 from gostorm.state import State
-from gostorm.tuple import Tuple
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Sequence
+    from typing import Any, Sequence
 
     from gostorm.flows.flow_steps import Step
     from gostorm.protocol.session import Session
     from gostorm.runtime.task import Task
 
 ORDERED_CONFIG = "gstorm.concurrency.ordered"
-
-
-class FlowHandler(Handler):
-    """Has the process of a FlowBolt called with the values of each tuple."""
-
-    def takes_values(self, call: Callable[..., Any], fields: Sequence[str]) -> bool:
-        return True
-
-    def caller(self, call: Callable[..., Any], fields: Sequence[str], source: str) -> Callable[[Tuple], Any]:
-        return lambda tup: call(*tup._gostorm_row)
 
 
 class FlowBolt(Bolt):
@@ -67,7 +56,7 @@ class FlowBolt(Bolt):
 
     @classmethod
     def gostorm_handler(cls) -> Handler:
-        return FlowHandler(FlowBolt.process, is_method=True)
+        return ValuesHandler(FlowBolt.process, is_method=True)
 
     @classmethod
     def gostorm_task(cls, session: Session) -> Task:

@@ -231,3 +231,13 @@ def plain_function(function: Any) -> Any:
         if inner is None:
             return function
         function = inner
+
+
+class ValuesHandler(Handler):
+    """Has the process of one of the library's own bolts called with the values of each tuple."""
+
+    def takes_values(self, call: Callable[..., Any], fields: Sequence[str]) -> bool:
+        return True
+
+    def caller(self, call: Callable[..., Any], fields: Sequence[str], source: str) -> Callable[[Tuple], Any]:
+        return lambda tup: call(*tup._gostorm_row)
