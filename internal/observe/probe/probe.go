@@ -59,12 +59,31 @@ func (p *Probe) Skip(rows int) bool {
 	return true
 }
 
-func (p *Probe) inspect(row []any) {
+// Unsampled returns how many of the next calls are neither sampled nor timed, if each has one input row and at most one result. The caller
+// may pass their results to NoteValues, and their numbers to Count.
+func (p *Probe) Unsampled() int {
+	return max(0, min(int(p.inputs.next-p.In)-1, int(p.results.next-p.Out)-1, p.left))
+}
+
+// Count adds calls that are Unsampled, and their results.
+func (p *Probe) Count(calls, results int) {
+	p.In, p.Out, p.left = p.In+uint64(calls), p.Out+uint64(results), p.left-calls
+}
+
+// NoteValues notes which columns of a result are not null.
+func (p *Probe) NoteValues(row []any) {
 	for i := len(p.null) - 1; i >= 0; i-- {
 		if column := p.null[i]; column < len(row) && row[column] != nil {
 			p.null = slices.Delete(p.null, i, i+1)
 		}
 	}
+}
+
+// HasNullColumns reports whether NoteValues has anything to do.
+func (p *Probe) HasNullColumns() bool { return len(p.null) > 0 }
+
+func (p *Probe) inspect(row []any) {
+	p.NoteValues(row)
 	if !p.results.due(p.Out) {
 		return
 	}

@@ -44,8 +44,8 @@ func (f *Flow) Observe() {
 // Probe returns the probe that measures the node. Flow.Observe must have been called.
 func (n *Node) Probe() *probe.Probe { return &n.figures.Probe }
 
-// SampleInput notes the key and the operands of a row that a node is about to get.
-func (n *Node) SampleInput(input int, row value.Row) {
+// sampleInput notes the key and the operands of a row that a node is about to get.
+func (n *Node) sampleInput(input int, row value.Row) {
 	if len(n.Inputs) > 0 && n.Inputs[input].Exchange != nil && !n.Inputs[input].Exchange.Broadcast {
 		n.figures.keys.Add(probe.Text(eval.All(n.Inputs[input].Exchange.Values, row), value.Export))
 	}

@@ -30,7 +30,7 @@ func (f *Flow) apply(n *Node, input int, changes []Change) []Change {
 		m.In += uint64(len(changes))
 		m.right += uint64(input * len(changes))
 		if m.Sampling() && len(changes) > 0 {
-			n.SampleInput(input, changes[len(changes)-1].Row)
+			n.sampleInput(input, changes[len(changes)-1].Row)
 		}
 		if m.Due() {
 			start = probe.Now()

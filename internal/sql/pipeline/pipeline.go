@@ -3,8 +3,6 @@
 package pipeline
 
 import (
-	"time"
-
 	"github.com/gstorm/gstorm/internal/observe/probe"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -24,18 +22,17 @@ type Pipeline struct {
 	context  *operator.Context
 	codec    Codec
 	steps    []step
-	passed   int // how many steps the current row has passed; -1: there is no such row
 	filtered []int
 }
 
 // step is a node of a Pipeline. Exactly one of its operators is set.
 type step struct {
-	node    *operator.Node
 	probe   *probe.Probe
 	project *operator.Project
 	filter  *operator.Filter
 	windows *operator.Windows
 	row     value.Row // for the results of project, with room for the values of a window
+	dropped int       // how many rows filter has dropped in the current Run
 }
 
 // New returns the pipeline for the flow with this root and context, or nil if that flow can't run as a pipeline.
@@ -53,7 +50,7 @@ func New(root *operator.Node, c *operator.Context, codec Codec) *Pipeline {
 
 // addSteps adds a node after its inputs, and reports whether all of them can be steps.
 func (p *Pipeline) addSteps(n *operator.Node) bool {
-	s := step{node: n, probe: n.Probe()}
+	s := step{probe: n.Probe()}
 	switch o := n.Operator.(type) {
 	case *operator.Project:
 		s.project, s.row = o, make(value.Row, len(o.Columns), len(o.Columns)+operator.WindowValues)
@@ -74,12 +71,15 @@ func (p *Pipeline) addSteps(n *operator.Node) bool {
 }
 
 // Run adds the results of at most so many of the first rows to a block, and removes these rows. It returns their number, and the places of
-// those without a result, which are valid until the next call. It stops before a row that fails or needs Flow.Push, and does not count it.
+// those without a result, which are valid until the next call. It stops before a row that fails or needs Flow.Push, as one does that a
+// probe samples.
 func (p *Pipeline) Run(rows *packed.Rows, most int, results *packed.Block) (n int, filtered []int) {
 	p.filtered = p.filtered[:0]
+	for i := range p.steps {
+		most = min(most, p.steps[i].probe.Unsampled())
+	}
 	_ = value.Catch(func() { // Flow.Push reports the error
 		for rest := *rows; n < most && rest.More(); n++ {
-			p.passed = -1
 			row := p.codec.Read(rest.Next())
 			if row == nil {
 				return
@@ -91,9 +91,8 @@ func (p *Pipeline) Run(rows *packed.Rows, most int, results *packed.Block) (n in
 			}
 			rows.Bytes = rest.Bytes
 		}
-		p.passed = -1
 	})
-	p.uncount()
+	p.count(n)
 	return n, p.filtered
 }
 
@@ -102,14 +101,6 @@ func (p *Pipeline) resultOf(row value.Row) value.Row {
 	p.context.Values.Reset()
 	for i := range p.steps {
 		s := &p.steps[i]
-		p.passed = i
-		if s.probe.In++; s.probe.Sampling() {
-			s.node.SampleInput(0, row)
-		}
-		var start time.Duration
-		if s.probe.Due() {
-			start = probe.Now()
-		}
 		switch {
 		case s.project != nil:
 			s.project.Fill(s.row, row)
@@ -118,25 +109,21 @@ func (p *Pipeline) resultOf(row value.Row) value.Row {
 			window := s.windows.First(row)
 			row = append(row, window[0], window[1], window[2])
 		case !s.filter.Keeps(row):
-			row = nil
-		}
-		if start > 0 {
-			s.probe.Stop(start)
-		}
-		if row == nil {
+			s.dropped++
 			return nil
 		}
-		s.probe.Result(row)
+		if s.probe.HasNullColumns() {
+			s.probe.NoteValues(row)
+		}
 	}
-	p.passed = len(p.steps)
 	return row
 }
 
-// uncount removes the current row from the statistics, because Flow.Push will count it again.
-func (p *Pipeline) uncount() {
-	for i, s := range p.steps[:min(p.passed+1, len(p.steps))] {
-		if s.probe.In--; i < p.passed {
-			s.probe.Out--
-		}
+// count adds the rows of a Run to the statistics.
+func (p *Pipeline) count(rows int) {
+	for i := range p.steps {
+		s := &p.steps[i]
+		s.probe.Count(rows, rows-s.dropped)
+		rows, s.dropped = rows-s.dropped, 0
 	}
 }
