@@ -30,6 +30,7 @@ const (
 	FeatureFlush    = "flush"    // a bolt that gathers tuples handles them when the host asks for it
 	FeatureMigrate  = "migrate"  // the process only converts stored values to the next version of their state, and runs no bolt
 	FeatureBlock    = "block"    // a bolt that only computes results gets the values of many tuples in one list, and answers them in order
+	FeatureIntegers = "integers" // the blocks of a function of SQL may have integers in binary, both ways
 	FeatureSteps    = "steps"    // the bolt of a flow reports the rows between its steps
 )
 

@@ -43,7 +43,7 @@ type Message struct {
 	Tuple []byte
 
 	// Packed is the row with the values of an Emit that came packed (FeaturePacked), for package packed. Tuple is
-	// then nil. Only the number of values was checked.
+	// then nil. Only the number of values was checked. For Results it is the content of a block that is a string (FeatureIntegers).
 	Packed []byte
 
 	// Tuples is the number of tuples of an Emit if there are several (Reader.Runs), otherwise 0 or 1. Several tuples have

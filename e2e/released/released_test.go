@@ -80,6 +80,26 @@ func TestDeadLettersOfAReleaseAreImportedOnce(t *testing.T) {
 	}
 }
 
+// TestCallsOfAReleaseAreReplayed: its dead letters have format 1 of the rows that pass a function.
+func TestCallsOfAReleaseAreReplayed(t *testing.T) {
+	t.Parallel()
+	program, err := programtest.Gstorm()
+	dir := t.TempDir()
+	if err = errors.Join(err, os.CopyFS(dir, os.DirFS("testdata/0.4-calls"))); err != nil {
+		t.Fatal(err)
+	}
+	gstorm := func(args string) string { return strings.Join(linesOf(t, dir, program, strings.Fields(args)...), "") }
+	gstorm("dead-letters prices replay --all --run")
+	gstorm("run prices.sql --state state")
+	want := []string{
+		`{"name":"ann","at":"2026-03-02T08:00:01Z","rate":1.25,"cents":10}` + "\n",
+		`{"name":"zoë","at":"2026-03-02T08:00:02Z","rate":0.50,"cents":20}` + "\n",
+	}
+	if diff := cmp.Diff(want, linesOf(t, dir, "cat", "cents.json")); diff != "" {
+		t.Errorf("(-want +written):\n%s", diff)
+	}
+}
+
 // TestNoPartReplacesAWindowOfARelease: the release has deleted two windows at the end of its input, so their rows are dead letters. Later windows take late rows.
 func TestNoPartReplacesAWindowOfARelease(t *testing.T) {
 	t.Parallel()

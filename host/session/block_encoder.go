@@ -9,22 +9,26 @@ import (
 	"github.com/gstorm/gstorm/multilang"
 )
 
-// blockRows is the number of rows from which on a frame takes no more.
-const blockRows = 1024
+// blockRows is the number of rows from which on a frame takes no more, and largeBlockRows the same for TupleEncoder.LargeBlocks.
+const blockRows, largeBlockRows = 1024, 4096
 
 // BlockValues are the values of rows as multilang.AppendBlock takes them.
 type BlockValues struct {
 	Text  []byte
 	Rows  int
 	Width int // the number of values of each row
+	// Binary says that Text is as multilang.AppendIntegerBlock takes it.
+	Binary bool
 }
 
 // AddRows adds rows to the open frame of a block, or begins one with their ID. It appends the frames before it to dst.
 func (e *TupleEncoder) AddRows(dst []byte, id uint64, source *gstorm.Source, values BlockValues) []byte {
 	b := &e.block
-	if b.Rows == 0 || b.Rows >= blockRows || b.Width != values.Width || !sameSender(source, e.blockSource) {
+	isAlike := b.Width == values.Width && b.Binary == values.Binary
+	isFull := b.Rows >= largeBlockRows || b.Rows >= blockRows && !e.LargeBlocks
+	if b.Rows == 0 || isFull || !isAlike || !sameSender(source, e.blockSource) {
 		dst = e.End(dst)
-		e.first, e.blockSource, b.Width = id, source, values.Width
+		e.first, e.blockSource, b.Width, b.Binary = id, source, values.Width, values.Binary
 	}
 	b.Text = append(b.Text, values.Text...)
 	b.Rows += values.Rows
@@ -49,8 +53,11 @@ func sameSender(a, b *gstorm.Source) bool {
 func (e *TupleEncoder) Buffered() int { return len(e.block.Text) + e.block.Rows }
 
 func (e *TupleEncoder) endBlock(dst []byte) []byte {
-	from := e.blockSource
-	dst = multilang.AppendBlock(dst, e.first, from.Component, from.Stream, from.Task, e.block.Rows, e.block.Text)
+	from, appendBlock := e.blockSource, multilang.AppendBlock
+	if e.block.Binary {
+		appendBlock = multilang.AppendIntegerBlock
+	}
+	dst = appendBlock(dst, e.first, from.Component, from.Stream, from.Task, e.block.Rows, e.block.Text)
 	e.block = BlockValues{Text: e.block.Text[:0]}
 	return dst
 }

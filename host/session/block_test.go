@@ -87,3 +87,48 @@ func TestAFieldThatAProcessWouldChangeIsSentToIt(t *testing.T) {
 		}
 	}
 }
+
+func TestBinaryAndOtherCallsHaveFramesOfTheirOwn(t *testing.T) {
+	var block packed.Block
+	if err := block.AddCall([]any{int64(1), int64(-2)}, "row"); err != nil {
+		t.Fatal(err)
+	}
+	rows := block.Rows()
+	var binary, text BlockValues
+	if call := rows.Next(); !binary.AddIntegers(call) || !(&RowEncoder{Calls: true}).Packed(&text, call, nil) {
+		t.Fatal("the call is refused")
+	}
+	var frames TupleEncoder
+	var got []byte
+	for id, values := range []BlockValues{binary, binary, text} {
+		got = frames.AddRows(got, uint64(id), &gstorm.Source{Component: "c", Stream: "s", Task: 1}, values)
+	}
+	const want = `{"first":0,"comp":"c","stream":"s","task":1,"rows":2,"block":"AQAAAP7///8BAAAA/v///w=="}` + "\nend\n" +
+		`{"first":2,"comp":"c","stream":"s","task":1,"rows":1,"block":[1,-2]}` + "\nend\n"
+	if got = frames.End(got); string(got) != want {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestBinaryResults(t *testing.T) {
+	var r Results
+	for _, invalid := range []string{"AQAAAP7/", "AQAAAA==", "AQAAAP7///8*"} {
+		if r.Begin(&multilang.Message{Params: []byte("2"), Packed: []byte(invalid)}, 1) == nil || r.Left() {
+			t.Errorf("%s is accepted", invalid)
+		}
+	}
+	if err := r.Begin(&multilang.Message{Params: []byte("2"), Packed: []byte("AQAAAP7///8=")}, 1); err != nil {
+		t.Fatal(err)
+	}
+	var block packed.Block
+	if len(r.Rows(9)) != 2 || !r.Pack(&block, []byte("row")) {
+		t.Fatal("the first result is not packed")
+	}
+	rows := block.Rows()
+	if first, err := packed.Values(rows.Next()); err != nil || !reflect.DeepEqual(first, []any{int64(1), "row"}) {
+		t.Errorf("the first result is %v, %v", first, err)
+	}
+	if second := r.JSON([]byte("row")); string(second) != `[-2,"row"]` {
+		t.Errorf("the second result is %s", second)
+	}
+}

@@ -85,6 +85,10 @@ func (r *Results) appendValues(text []byte) []byte {
 			text, _ = multilang.AppendElements(text, f.Elements()) // Projected has checked it
 			continue
 		}
+		if len(r.integers) > 0 {
+			text = jsontext.AppendInt(append(text, ','), r.nextInteger())
+			continue
+		}
 		end := jsontext.ElementEnd(box.View(r.text), 1)
 		text = append(append(text, ','), r.text[1:end]...)
 		r.text = r.text[end:]

@@ -22,25 +22,34 @@ type Results struct {
 	given   []packed.Field // for each field of a result; nil: the message has its value
 	fields  []packed.Field
 	text    []byte // from the bracket or comma before the next value
+
+	integers []byte // the rest of binary; empty: the values are in text
+	binary   []byte // see beginIntegers
 }
 
 // Begin begins to read a message whose results have width values each. After an error, Results is not Left.
 func (r *Results) Begin(m *multilang.Message, width int) error {
-	r.counts, r.memory, r.text = nil, r.memory[:0], m.Tuple
+	r.counts, r.memory, r.text, r.integers = nil, r.memory[:0], m.Tuple, nil
 	r.given = append(r.given[:0], make([]packed.Field, width)...)
 	if m.Invalid != nil {
 		return m.Invalid
 	}
+	values, err := m.Arity, error(nil)
+	if m.Packed != nil {
+		if values, err = r.beginIntegers(m.Packed); err != nil {
+			return err
+		}
+	}
 	results, err := strconv.Atoi(box.View(m.Params))
 	if err == nil {
-		for range min(results, m.Arity) {
+		for range min(results, values) {
 			r.memory = append(r.memory, 1)
 		}
 	} else if results, err = r.readCounts(m.Params); err != nil {
 		return err
 	}
-	if results < 0 || results > m.Arity || results*width != m.Arity {
-		return fmt.Errorf("they have %d values, not %d times %d", m.Arity, results, width)
+	if results < 0 || results > values || results*width != values {
+		return fmt.Errorf("they have %d values, not %d times %d", values, results, width)
 	}
 	r.counts = r.memory
 	return nil
@@ -77,6 +86,12 @@ func (r *Results) Rows(most int) (counts []int) {
 
 // Pack adds the next result to a block, with the string last as one more value unless that is nil. If it returns false, the caller has to use JSON.
 func (r *Results) Pack(to *packed.Block, last []byte) bool {
+	if len(r.integers) > 0 {
+		if last != nil {
+			to.AddAnswer(r.nextInteger(), last)
+		}
+		return last != nil
+	}
 	rest, ok := to.AddScalars(r.text, r.given, last)
 	if ok {
 		r.text = rest

@@ -7,7 +7,7 @@ import (
 )
 
 // batchTuples limits the tuples of one frame. A child answers while it works on a frame, but reads the whole frame first.
-const batchTuples = 100
+const batchTuples = 400
 
 // TupleEncoder encodes tuples for a bolt's child. If the child supports batches, successive tuples of one source share a frame.
 // The IDs of tuples that are added without a call of End between them must be consecutive. One goroutine at a time uses it.
@@ -17,6 +17,9 @@ type TupleEncoder struct {
 	source  *gstorm.Source // source of the open frame; nil: none is open
 	start   int            // position of the open frame
 	tuples  int            // number of tuples in the open frame
+
+	// LargeBlocks lets the frames of AddRows have more rows, which is cheaper. It is not for a child that handles all rows in one call.
+	LargeBlocks bool
 
 	block       BlockValues // of the open frame of AddRows, which End appends as a whole
 	blockSource *gstorm.Source

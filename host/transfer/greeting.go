@@ -33,6 +33,8 @@ type answer struct {
 	Watermarks bool `json:"watermarks,omitempty"`
 	// Blocks says the same of runs, and of the places of tuples in shared trees.
 	Blocks bool `json:"blocks,omitempty"`
+	// CallRows says the same of format 2 of the rows that SQL passes along with calls.
+	CallRows bool `json:"call_rows,omitempty"`
 }
 
 func writeLine(w io.Writer, v any) error {

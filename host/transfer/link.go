@@ -27,6 +27,8 @@ type link struct {
 
 	watermarks atomic.Bool // see answer.Watermarks
 	blocks     atomic.Bool // see answer.Blocks
+	callRows   atomic.Bool // see answer.CallRows
+	greeted    func()      // is called when these are set
 
 	mu     sync.Mutex // guards all below
 	room   *sync.Cond // signalled when there may be room, and when the link is closed
@@ -68,10 +70,10 @@ func (c *LinkCounts) add(before LinkCounts) {
 	c.Lost += before.Lost
 }
 
-func newLink(p Peer, o *NetworkOptions) *link {
+func newLink(p Peer, o *NetworkOptions, greeted func()) *link {
 	l := &link{
 		peer: p, options: o, log: o.Logger.With(slog.Int("peer", p.Worker), slog.String("address", p.Address)),
-		full: map[int]bool{}, wake: make(chan struct{}, 1),
+		full: map[int]bool{}, wake: make(chan struct{}, 1), greeted: greeted,
 	}
 	l.ended, l.end = context.WithCancel(context.Background())
 	l.room = sync.NewCond(&l.mu)
@@ -275,6 +277,8 @@ func (l *link) greet(conn net.Conn, from *bufio.Reader) error {
 	}
 	l.watermarks.Store(a.Watermarks)
 	l.blocks.Store(a.Blocks)
+	l.callRows.Store(a.CallRows)
+	l.greeted()
 	if err := l.confirmed(a.Received); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -74,7 +75,8 @@ type Local interface {
 // The link to a peer lasts as long as the peer's process. If a connection breaks, nothing is lost or delivered twice. When the
 // process ends, Local.Lost receives the unconfirmed tuples.
 type Network struct {
-	options NetworkOptions
+	options  NetworkOptions
+	callRows atomic.Bool // see PeersReadCallRows
 
 	mu      sync.Mutex // guards all below
 	changed *sync.Cond // signalled when links or closed change
@@ -156,7 +158,7 @@ func (n *Network) SetPeers(peers []Peer) {
 		}
 		l := n.out[p.Worker]
 		if l == nil {
-			l = newLink(p, &n.options)
+			l = newLink(p, &n.options, n.notePeerFormats)
 			n.out[p.Worker], n.in[p.Worker] = l, newInlink()
 			if n.start != nil {
 				n.start(l)
@@ -168,9 +170,24 @@ func (n *Network) SetPeers(peers []Peer) {
 	}
 	n.changed.Broadcast()
 	n.mu.Unlock()
+	n.notePeerFormats()
 	for _, l := range ended {
 		n.lose(l)
 	}
+}
+
+// PeersReadCallRows reports whether all peers have said that they read format 2 of package callrow. It is false before SetPeers.
+// It takes no lock.
+func (n *Network) PeersReadCallRows() bool { return n.callRows.Load() }
+
+func (n *Network) notePeerFormats() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	all := true
+	for _, l := range n.out {
+		all = all && l.callRows.Load()
+	}
+	n.callRows.Store(all)
 }
 
 // lose fails the unconfirmed tuples to a peer whose process has ended.
@@ -417,7 +434,7 @@ func (n *Network) serve(conn net.Conn) error {
 		return errEnded
 	}
 	defer in.reading.Unlock()
-	a := answer{Received: in.begin(), Full: n.fullTasks(), Watermarks: true, Blocks: true}
+	a := answer{Received: in.begin(), Full: n.fullTasks(), Watermarks: true, Blocks: true, CallRows: true}
 	if err := writeLine(conn, a); err != nil {
 		return err
 	}

@@ -4,9 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -343,4 +345,44 @@ func FuzzReadFrame(f *testing.F) {
 			_, _, _ = openFrame(kind, body)
 		}
 	})
+}
+
+func TestFormat2OfCallRowsIsOnlyForPeersThatSaySo(t *testing.T) {
+	all, peers := stations(t, 2, 0, dialTCP, func() *Queue { return NewQueue(10, 1<<20) })
+	network := all[0].network
+	awaitCurrent := func() {
+		t.Helper()
+		network.Put(2, batchOf(1), false, nil)
+		take(t, all[1].queue(2), 1) // the link is greeted before
+		if !network.PeersReadCallRows() {
+			t.Fatal("a current peer is taken for an old one")
+		}
+	}
+	awaitCurrent()
+
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = listener.Close() }()
+	network.SetPeers(append(slices.Clone(peers), Peer{Worker: 2, Life: "a", Address: listener.Addr().String(), Tasks: []int{3}}))
+	if network.PeersReadCallRows() {
+		t.Error("a peer that has not answered is taken for a current one")
+	}
+	old, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = old.Close() }()
+	from := bufio.NewReader(old)
+	network.Put(3, batchOf(1), false, nil)
+	if err := errors.Join(readLine(from, new(greeting)), writeLine(old, answer{Watermarks: true, Blocks: true})); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := from.ReadByte(); err != nil || network.PeersReadCallRows() {
+		t.Errorf("a peer of 0.4 is taken for a current one, or has no frame: %v", err)
+	}
+
+	network.SetPeers(peers)
+	awaitCurrent()
 }

@@ -25,10 +25,11 @@ const mostRows = 4096
 // blockWriter is what the writer of a session needs for blocks.
 type blockWriter struct {
 	on     bool // the process has multilang.FeatureBlock; see also boltSession.numbered
+	binary bool // it has multilang.FeatureIntegers
 	rows   session.RowEncoder
 	width  int          // the number of fields of the inputs
 	parts  []encodedRun // of the current batch
-	single session.BlockValues
+	single encodedRun
 	alone  packed.Block // has a single tuple while it is projected
 
 	projection atomic.Pointer[session.Projection] // nil: the process reads all fields. The reader sets it, once
@@ -50,6 +51,9 @@ func (s *boltSession) prepareBlocks() {
 	}
 	in := s.Component.Inputs[0]
 	s.blocks.on, s.blocks.rows.Calls = true, s.Component.IsSQLFunction()
+	s.blocks.binary = s.p.Extension().Has(multilang.FeatureIntegers)
+	isVectorized, _, _ := s.Component.Config.Bool(gstorm.Vectorized) // the validator has checked it
+	s.frames.LargeBlocks = s.blocks.rows.Calls && !isVectorized
 	s.blocks.width = len(s.Env.Plan.Component(in.From).Outputs[in.StreamID()].Fields)
 	s.flow.most, s.flow.unanswered = mostRows, true
 	s.results = newResultReader(s)
@@ -95,13 +99,29 @@ func (s *boltSession) encodeRuns(batch *transfer.Batch) bool {
 			}
 			continue
 		}
-		for rows := run.Rows; rows.More(); {
-			if !w.rows.Packed(&part.values, rows.Next(), types) {
-				return false
-			}
+		if !w.encodeRows(part, run.Rows, types) {
+			return false
 		}
 		part.block = intake.NewBlock(run.Source, run.Rows, run.Block.Stamps)
 		part.block.Numbered = w.rows.Arrays
+	}
+	return true
+}
+
+// encodeRows sets the values of a part that was reset, and reports whether it could. types may be nil.
+func (w *blockWriter) encodeRows(part *encodedRun, rows packed.Rows, types *typed.Converter) bool {
+	isBinary := w.binary && types == nil
+	for rest := rows; isBinary && rest.More(); {
+		isBinary = part.values.AddIntegers(rest.Next())
+	}
+	if isBinary {
+		return true
+	}
+	part.reset()
+	for rows.More() {
+		if !w.rows.Packed(&part.values, rows.Next(), types) {
+			return false
+		}
 	}
 	return true
 }
@@ -185,12 +205,21 @@ func (s *boltSession) encode(id uint64, t *gstorm.Tuple) (err error) {
 		}
 	}
 	w := &s.blocks
-	w.single = session.BlockValues{Text: w.single.Text[:0]}
 	fits := w.on && len(t.Source.Fields) == w.width && !s.bolt.cursor.Input.Tick // a dead letter has the fields of its time
-	if !fits || !w.rows.JSON(&w.single, t.JSON, w.width) {
+	if !fits || !w.encodeSingle(t, s.ConverterOf(t.Source)) {
 		s.out, err = s.frames.Add(s.out, id, t)
 		return err
 	}
-	s.out = s.frames.AddRows(s.out, id, t.Source, w.single)
+	s.out = s.frames.AddRows(s.out, id, t.Source, w.single.values)
 	return nil
+}
+
+// encodeSingle is encodeRows for a tuple with JSON. Sources send one before each block, so it would split their frames in another form.
+func (w *blockWriter) encodeSingle(t *gstorm.Tuple, types *typed.Converter) bool {
+	w.single.reset()
+	if w.binary && types == nil && w.single.values.AddIntegers(t.Packed) {
+		return true
+	}
+	w.single.reset()
+	return w.rows.JSON(&w.single.values, t.JSON, w.width)
 }

@@ -163,8 +163,11 @@ func rowOf(t *intake.Tuple) []byte {
 	} else if t.Values != nil {
 		call = *t.Values
 	}
-	if text, ok := bytes.CutSuffix(call.JSON, []byte(`"]`)); ok { // base64 has no escapes
-		return text[bytes.LastIndexByte(text, '"')+1:]
+	if text, ok := bytes.CutSuffix(call.JSON, []byte(`"]`)); ok {
+		quote := bytes.LastIndexByte(text, '"')
+		if hasNoEscapes := quote > 0 && bytes.IndexByte(text[quote-1:], '\\') < 0; hasNoEscapes {
+			return text[quote+1:]
+		}
 	}
 	var row string // the query refuses an empty one
 	if values, err := call.Decode(); err == nil && len(values) == 2 {

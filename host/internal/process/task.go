@@ -169,6 +169,9 @@ func (c *Child) spec() (child.Spec, error) {
 	if c.Settings.Acks && (computesBlocks || isSerialFunction) {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureBlock)
 	}
+	if c.Settings.Acks && isSerialFunction {
+		greeting.Extension = greeting.Extension.With(multilang.FeatureIntegers)
+	}
 	if len(c.Component.MeasuredSteps()) > 0 {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureSteps)
 	}

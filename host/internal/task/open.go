@@ -32,6 +32,9 @@ func (t *Task) Open(ctx context.Context, component any) error {
 	if query, ok := component.(interface{ Stepped() }); ok && t.Stepping != nil {
 		query.Stepped()
 	}
+	if query, ok := component.(interface{ AskPeers(func() bool) }); ok && t.Env.Network != nil {
+		query.AskPeers(t.Env.Network.PeersReadCallRows)
+	}
 	opener, ok := component.(gstorm.Opener)
 	if !ok {
 		return t.resume(component)

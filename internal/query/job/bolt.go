@@ -226,6 +226,7 @@ type query struct {
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow
+	answers packed.AnswerViewer
 }
 
 // AnswersAtOnce tells the host that the bolt neither holds tuples nor waits, and copies the values that it keeps. Its tuples can therefore share trees and memory.
@@ -314,6 +315,11 @@ func (q *query) borrow() {
 // decode returns the values of a tuple of an input, which are valid until the next call.
 func (q *query) decode(input int, t *gstorm.Tuple) ([]any, error) {
 	if t.Values == nil && t.Packed != nil && q.viewers != nil && q.viewers[input] != nil {
+		if q.stage.Inputs[input].Table == nil {
+			if values := q.answers.Values(t.Packed); values != nil {
+				return values, nil
+			}
+		}
 		if values, ok := q.viewers[input].Values(t.Packed); ok {
 			return values, nil
 		}
@@ -534,17 +540,32 @@ func (s *stateless) Read(row []byte) value.Row {
 
 // Write implements pipeline.Codec.
 func (s *stateless) Write(result value.Row, to *packed.Block) bool {
-	if s.stage.Call == nil || s.fromSnapshot {
+	if s.stage.Call == nil || s.fromSnapshot || s.call.needsFormat1() {
 		return to.Add(s.exported(result)) == nil
 	}
-	s.values = s.exporter.Append(s.values[:0], result[planner.CallArguments:])
-	return to.AddCall(s.values, result[planner.CallRow].(string)) == nil
+	arguments := result[planner.CallArguments:]
+	if slices.ContainsFunc(arguments, needsExport) {
+		s.values = s.exporter.Append(s.values[:0], arguments)
+		arguments = s.values
+	}
+	return to.AddCall(arguments, result[planner.CallRow].(string)) == nil
+}
+
+func needsExport(v any) bool {
+	switch v.(type) {
+	case int64, string:
+		return false
+	}
+	return true
 }
 
 // exported returns the values of a result, which are valid until the next call.
 func (q *query) exported(row value.Row, more ...any) []any {
 	if q.stage.Call != nil {
 		q.values = q.exporter.Append(q.values[:0], row[:planner.CallArguments+len(q.stage.Arguments)])
+		if q.call.needsFormat1() {
+			q.values[planner.CallRow] = callrow.ToFormat1(q.values[planner.CallRow].(string))
+		}
 		if q.fromSnapshot {
 			q.values[planner.CallRow] = fmt.Sprint(callrow.SnapshotMark, q.values[planner.CallRow])
 		}

@@ -61,7 +61,14 @@ func functionConfig(f *syntax.Function) (config gstorm.Config) {
 type callTuple struct {
 	arguments any // a []any, which is boxed only once if it can be reused
 	values    [2]any
+
+	peersReadFormat2 func() bool // nil: the worker has no peers
 }
+
+// AskPeers gives the query the function that reports whether all other workers read format 2 of package callrow.
+func (q *query) AskPeers(readCallRows func() bool) { q.call.peersReadFormat2 = readCallRows }
+
+func (t *callTuple) needsFormat1() bool { return t.peersReadFormat2 != nil && !t.peersReadFormat2() }
 
 // of returns the values for an exported row of a stage with a call. They are valid until the next call, and so are the arguments with reuse.
 func (t *callTuple) of(row []any, reuse bool) []any {

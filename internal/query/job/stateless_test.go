@@ -1,6 +1,7 @@
 package job
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
@@ -124,6 +126,29 @@ func TestAStageWithoutStateHasTheSameOutcomesForBlocksAndSingleTuples(t *testing
 			}
 			if (mapped > 300) != expectsMapping {
 				t.Errorf("%s of %v: %d rows were handled without a call", query, source, mapped)
+			}
+		}
+	}
+}
+
+func TestCallsHaveFormat1WhileAPeerNeedsIt(t *testing.T) {
+	source := gstorm.Source{Component: "t", Fields: gstorm.Fields{"k", "v", "x", "ts"}}
+	for _, peersAreCurrent := range []bool{true, false} {
+		b := openStateless(t, "SELECT k, f(v) FROM t", source)
+		b.AskPeers(func() bool { return peersAreCurrent })
+		var calls packed.Block
+		b.EmitBy(func(_ int64, values []any) { _ = calls.Add(values) })
+		for rows := randomBlock(seed.Rand(1), source.Fields); rows.More(); b.MapRows(&source, &rows, 50, &calls) {
+			_ = b.Execute(t.Context(), &gstorm.Tuple{Source: &source, Packed: rows.Next()}, nil) // some rows are bad
+		}
+		for rows := calls.Rows(); rows.More(); {
+			text := string(packed.CallText(rows.Next()))
+			stored, err := base64.StdEncoding.DecodeString(text)
+			if err == nil {
+				_, err = value.ReadRow(stored)
+			}
+			if isFormat1 := err == nil; isFormat1 == peersAreCurrent {
+				t.Fatalf("current peers: %t, but a call has the row %q", peersAreCurrent, text)
 			}
 		}
 	}

@@ -1,10 +1,9 @@
-// Package callrow reads the row that a query passes along with a call of a user's function, for code that has no plan of the query.
+// Package callrow writes and reads the row that a query passes along with a call of a user's function. It needs no plan of the query.
 //
 // text is always the field row of a call, and a signature is a value of gstorm.CallSignature.
 package callrow
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,14 +20,7 @@ const SnapshotMark = "*"
 
 // read returns nil for a damaged row, which its query reports.
 func read(text string) value.Row {
-	stored, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(text, SnapshotMark))
-	if err != nil || len(stored) == 0 {
-		return nil
-	}
-	row, err := value.ReadRow(stored)
-	if err != nil {
-		return nil
-	}
+	row, _ := Read(text)
 	return row
 }
 
@@ -127,5 +119,5 @@ func Convert(text string, from, to []string) (string, error) {
 	}
 	converted = append(converted, row[len(unused):]...) // the number and kind of a change
 	mark := text[:len(text)-len(strings.TrimPrefix(text, SnapshotMark))]
-	return mark + base64.StdEncoding.EncodeToString(value.AppendRow(nil, converted)), nil
+	return mark + string(Append(nil, converted)), nil
 }

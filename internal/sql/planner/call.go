@@ -1,18 +1,17 @@
 package planner
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/eval"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
-	"github.com/gstorm/gstorm/internal/value/base64text"
 	"github.com/gstorm/gstorm/internal/value/box"
 )
 
@@ -146,34 +145,29 @@ func resultsKey(o *operator.Results, in []*column) []*term {
 	return key
 }
 
-// passedRows converts the rows that go along with the calls of a function. They are base64, because dead letters and Storm take them as JSON.
+// passedRows converts the rows that go along with the calls of a function.
 type passedRows struct {
 	function    *syntax.Function
 	context     *operator.Context
 	width, more int // the number of values before and after the result
-	stored      []byte
+	room        int // how many bytes the next text probably needs
 }
 
 func (p *passedRows) encode(row value.Row) any {
-	p.stored = value.AppendRow(p.stored[:0], row)
-	quoted := base64text.Append(p.context.Values.Bytes(base64text.Len(len(p.stored)))[:0], p.stored)
-	return p.context.Values.Text(box.View(quoted[1 : len(quoted)-1]))
+	const spare, most = 32, 1024
+	text := callrow.Append(p.context.Values.Bytes(p.room)[:0], row)
+	p.room = min(len(text)+spare, most)
+	return p.context.Values.Text(box.View(text))
 }
 
 // decode fills a row from the result and the string of a call.
 func (p *passedRows) decode(row, answer value.Row) {
 	text, _ := answer[1].(string)
-	stored, isValid := base64text.Decode(p.context.Values.Bytes(base64text.Room(len(text))), text)
 	if p.context.KeepsValues {
-		stored = slices.Clone(stored) // a value must not keep other rows alive
+		text = strings.Clone(text) // a value must not keep other rows alive
 	}
-	view := value.ViewOf(box.View(stored))
-	if !isValid || len(stored) == 0 || view.Row() != p.width+p.more {
+	if !callrow.Fill(row[:p.width], row[p.width+1:], text, &p.context.Values) {
 		value.Fail("the row that was passed along with a call of %s has not come back: if the query's columns have changed since the call, rebuild the query", p.function.Name.Text)
-	}
-	view.Values(row[:p.width], &p.context.Values)
-	if p.more > 0 {
-		view.Values(row[p.width+1:], &p.context.Values)
 	}
 	row[p.width] = p.result(answer[0])
 }
@@ -181,11 +175,7 @@ func (p *passedRows) decode(row, answer value.Row) {
 // Passed returns the row that has come back with the result of a call, by the names of its columns. It leaves out nulls, among them
 // the columns that the query does not read. in has no Table.
 func (in Input) Passed(text string) (map[string]any, error) {
-	stored, err := base64.StdEncoding.DecodeString(text)
-	if err != nil {
-		return nil, err
-	}
-	row, err := value.ReadRow(stored)
+	row, err := callrow.Read(text)
 	fields := map[string]any{}
 	for i, v := range row[:min(len(row), len(in.passed))] {
 		if v != nil {
@@ -199,6 +189,10 @@ func (in Input) Passed(text string) (map[string]any, error) {
 func (p *passedRows) result(returned any) any {
 	to := &p.function.Returns
 	switch given := returned.(type) {
+	case int64:
+		if to.Kind == value.Integer && value.FitsBits(given, to.Precision) {
+			return box.ScratchInt(&p.context.Values, given)
+		}
 	case json.Number:
 		n, isInteger := value.ShortInteger(string(given))
 		if isInteger && to.Kind == value.Integer && value.FitsBits(n, to.Precision) {

@@ -1,4 +1,4 @@
-// Package base64text writes bytes as JSON strings in base64, as encoding/json does, and reads them. Checkpoints do so for each row, so the
+// Package base64text writes bytes as JSON strings in base64, as encoding/json does. Checkpoints do so for each row, so the
 // encoder is made for short contents: encoding/base64 takes twice as long, and a call of the AVX2 code of segmentio/asm took 130 ns for any length.
 package base64text
 
@@ -55,53 +55,4 @@ func three(a, b, c byte) uint32 {
 // six returns the eight characters of the six high bytes of a word.
 func six(w uint64) uint64 {
 	return uint64(pairs[w>>52]) | uint64(pairs[w>>40&0xfff])<<16 | uint64(pairs[w>>28&0xfff])<<32 | uint64(pairs[w>>16&0xfff])<<48
-}
-
-// sextets has the six bits of each character at each of the four places of a group, and invalid for other bytes.
-var sextets = func() (table [4][256]uint32) {
-	for place := range table {
-		for c := range table[place] {
-			table[place][c] = invalid
-		}
-		for i, c := range []byte(alphabet) {
-			table[place][c] = uint32(i) << (26 - 6*place)
-		}
-	}
-	return table
-}()
-
-// invalid is a bit that no group has.
-const invalid = 1
-
-// Room returns how much memory Decode needs for a text of a length.
-func Room(length int) int { return length/4*3 + 1 }
-
-// Decode decodes padded base64 without quotes and line breaks into memory with its Room, and reports whether it is valid.
-func Decode(memory []byte, text string) (content []byte, ok bool) {
-	if len(text)%4 != 0 {
-		return nil, false
-	}
-	size, padding := len(text)/4*3, 0
-	groups, ok := decodeVectors(memory, text)
-	text, to := text[4*groups:], memory[3*groups:]
-	var all uint32
-	for ; len(text) > 8 && len(to) >= 8; text, to = text[8:], to[6:] { // these groups have no padding
-		first := sextets[0][text[0]] | sextets[1][text[1]] | sextets[2][text[2]] | sextets[3][text[3]]
-		second := sextets[0][text[4]] | sextets[1][text[5]] | sextets[2][text[6]] | sextets[3][text[7]]
-		binary.BigEndian.PutUint64(to, uint64(first)<<32|uint64(second)<<8)
-		all |= first | second
-	}
-	for ; len(text) >= 4; text, to = text[4:], to[3:] {
-		third, fourth := text[2], text[3]
-		if len(text) == 4 && fourth == '=' {
-			fourth, padding = 'A', 1
-			if third == '=' {
-				third, padding = 'A', 2
-			}
-		}
-		group := sextets[0][text[0]] | sextets[1][text[1]] | sextets[2][third] | sextets[3][fourth]
-		binary.BigEndian.PutUint32(to, group)
-		all |= group
-	}
-	return memory[:size-padding], ok && all&invalid == 0
 }

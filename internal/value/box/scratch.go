@@ -35,6 +35,16 @@ func ScratchInt[T ~int64](s *Scratch, n T) any {
 	return at(T(0), unsafe.Pointer(&s.ints[len(s.ints)-1]))
 }
 
+// Ints returns n places for Int, which live as long as a value. That is quicker than n calls of ScratchInt.
+func (s *Scratch) Ints(n int) []int64 {
+	if n > cap(s.ints)-len(s.ints) {
+		s.ints = make([]int64, 0, max(n, s.next(cap(s.ints))))
+	}
+	from := len(s.ints)
+	s.ints = s.ints[:from+n]
+	return s.ints[from : from+n : from+n]
+}
+
 // Text returns any(text).
 func (s *Scratch) Text(text string) any {
 	if len(s.texts) == cap(s.texts) {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
@@ -25,6 +26,12 @@ func (b *Block) AddCall(arguments []any, text string) (err error) {
 	}
 	b.end(appendText(append(row, tagString), text))
 	return nil
+}
+
+// AddAnswer is Add for an integer that a function has returned, and the string of its call.
+func (b *Block) AddAnswer(result int64, text []byte) {
+	row := binary.AppendVarint(append(b.bytes, 0, 0, ofValues, 2, tagInt64), result)
+	b.end(appendText(append(row, tagString), text))
 }
 
 // usualArguments returns the number of arguments of a call; -1: the row is no call, or its arguments do not begin at callStart.
@@ -68,6 +75,25 @@ func AppendArguments(dst, row []byte) (_ []byte, arguments int, ok bool) {
 	return dst, arguments, true
 }
 
+// AppendInt32Arguments appends the arguments of a call with four bytes each, the lowest first, and returns their number. That is -1 unless
+// all are an int64 in the range of an int32.
+func AppendInt32Arguments(dst, row []byte) (_ []byte, arguments int) {
+	arguments = usualArguments(row)
+	rest := row[min(callStart, len(row)):]
+	for range arguments {
+		n, size := shortInt(rest)
+		if size == 0 && len(rest) > 0 && rest[0] == tagInt64 {
+			n, size = binary.Varint(rest[1:])
+			size++
+		}
+		if size <= 1 || n != int64(int32(n)) {
+			return dst, -1
+		}
+		dst, rest = binary.LittleEndian.AppendUint32(dst, uint32(n)), rest[size:]
+	}
+	return dst, arguments
+}
+
 // CallText returns the string of a call as a part of its row; nil: it has none.
 func CallText(row []byte) []byte {
 	left := usualArguments(row)
@@ -84,4 +110,34 @@ func CallText(row []byte) []byte {
 	}
 	text, _ := String(row, 1)
 	return text
+}
+
+// AnswerViewer is a Viewer for the usual answers to calls, which have an integer or a short text as their result. The zero value is ready.
+type AnswerViewer struct {
+	values       [2]any
+	integer      int64
+	result, text string
+}
+
+// Values returns the result and the string of a call; nil: the row needs a Viewer. These are only valid until the next call.
+func (v *AnswerViewer) Values(row []byte) []any {
+	if len(row) < 2 || [2]byte(row) != [2]byte{ofValues, 2} {
+		return nil
+	}
+	rest := row[2:]
+	n, size := shortInt(rest)
+	if size > 0 {
+		v.integer, v.values[0] = n, box.Int(&v.integer)
+	} else if size = shortText(rest); size == 0 {
+		return nil
+	} else if v.result = box.View(rest[2:size]); rest[0] == tagString {
+		v.values[0] = box.Text(&v.result)
+	} else {
+		v.values[0] = box.Number(&v.result)
+	}
+	if rest = rest[size:]; len(rest) == 0 || shortText(rest) != len(rest) || rest[0] != tagString {
+		return nil
+	}
+	v.text, v.values[1] = box.View(rest[2:]), box.Text(&v.text)
+	return v.values[:]
 }

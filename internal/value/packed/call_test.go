@@ -1,9 +1,11 @@
 package packed_test
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,5 +42,50 @@ func TestACallIsARowOfAListAndAString(t *testing.T) {
 	}
 	if plain < 2000 {
 		t.Errorf("only %d calls had plain arguments", plain)
+	}
+}
+
+func TestOnlyArgumentsOf32BitsAreBinary(t *testing.T) {
+	for argument, fits := range map[any]bool{
+		int64(0): true, int64(-1): true, int64(1 << 27): true, int64(math.MaxInt32): true, int64(math.MinInt32): true,
+		int64(math.MaxInt32 + 1): false, int64(math.MinInt32 - 1): false, int64(math.MinInt64): false, nil: false, true: false, 1.0: false, "1": false,
+	} {
+		var call packed.Block
+		if err := call.AddCall([]any{int64(7), argument}, ""); err != nil {
+			t.Fatal(err)
+		}
+		rows := call.Rows()
+		got, n := packed.AppendInt32Arguments(nil, rows.Next())
+		if !fits && n != -1 {
+			t.Errorf("%v is written as %x", argument, got)
+		}
+		if fits && (n != 2 || string(got) != string(binary.LittleEndian.AppendUint32([]byte{7, 0, 0, 0}, uint32(argument.(int64))))) {
+			t.Errorf("%v is written as %d values: %x", argument, n, got)
+		}
+	}
+}
+
+func TestAnAnswerViewerAgreesWithValuesOrDeclines(t *testing.T) {
+	var viewer packed.AnswerViewer
+	viewed := 0
+	for _, result := range []any{int64(-5), int64(1 << 26), int64(1 << 40), json.Number("1.5"), "", "é", strings.Repeat("x", 128), nil, true} {
+		for _, rest := range [][]any{{}, {""}, {"~row"}, {strings.Repeat("x", 128)}, {json.Number("1")}, {"~row", "more"}} {
+			want := append([]any{result}, rest...)
+			var block packed.Block
+			if n, isInt := result.(int64); isInt && len(rest) == 1 && rest[0] == "~row" {
+				block.AddAnswer(n, []byte("~row"))
+			} else if err := block.Add(want); err != nil {
+				t.Fatal(err)
+			}
+			rows := block.Rows()
+			if got := viewer.Values(rows.Next()); got != nil {
+				if viewed++; !slices.Equal(got, want) {
+					t.Errorf("%v is viewed as %v", want, got)
+				}
+			}
+		}
+	}
+	if viewed < 5 {
+		t.Errorf("only %d answers were viewed", viewed)
 	}
 }

@@ -1,7 +1,9 @@
 """Answers the rows of blocks."""
 from __future__ import annotations
 
+import struct
 from _thread import allocate_lock
+from binascii import a2b_base64, b2a_base64
 from functools import reduce
 from operator import iadd
 
@@ -31,6 +33,21 @@ def _refuse(value: Any) -> Any:
 _chunks = encoder(_refuse)
 
 
+def integers_of(block: str) -> Sequence[int]:
+    """Returns the values of a binary block."""
+    binary = a2b_base64(block)
+    return struct.unpack(f"<{len(binary) // 4}i", binary)
+
+
+def _binary_block(integers: list[int]) -> str | None:
+    """Returns a binary block as JSON text; None: an integer is too large."""
+    try:
+        binary = struct.pack(f"<{len(integers)}i", *integers)
+    except struct.error:
+        return None
+    return f'"{b2a_base64(binary, newline=False).decode()}"'
+
+
 class BlockResults:
     """Collects the results of the rows of a block, and encodes many with one call.
 
@@ -43,7 +60,9 @@ class BlockResults:
     def __init__(self, session: Session, dump: Callable[[Sequence[Any]], str], report: Callable[[Exception], None]) -> None:
         self.rows: list[Any] = []
         self.first = 0  # the id of the block
+        self.has_only_integers = False  # spares a check of all rows. It must be reset before anything but an int is appended
         self._outbox = session.outbox
+        self._sends_integers = session.has("integers")
         self._dump = dump
         self._report = report
         self._lock = allocate_lock()
@@ -61,8 +80,12 @@ class BlockResults:
 
     def _send_plain(self, rows: list[Any]) -> bool:
         """Sends rows if all their values are plain JSON."""
-        kinds, results = set(map(type, rows)), rows
+        kinds: set[type] = {int} if self.has_only_integers else set(map(type, rows))
+        results = rows
         counts: int | list[int] = len(rows)
+        if kinds == {int} and self._sends_integers and (block := _binary_block(rows)):
+            self._write(counts, block)
+            return True
         if kinds == {list}:
             counts, results = list(map(len, rows)), reduce(iadd, rows, [])
             kinds = set(map(type, results))

@@ -13,10 +13,10 @@ from gostorm.tuple import Tuple
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable, Iterable, Iterator, Sequence
+    from typing import Any, Callable, Iterator, Sequence
 
 # The clock is read after up to MOST_CALLS calls, as long as these take less than QUICK_SECS together.
-MOST_CALLS, QUICK_SECS = 512, 0.0005
+MOST_CALLS, QUICK_SECS = 2048, 0.0005
 
 
 class BlockTask(BoltTask):
@@ -50,7 +50,7 @@ class BlockTask(BoltTask):
         """Encodes the values of a result. Raises EmitError."""
         return Encoded(self.collector.dump(values))
 
-    def call_each(self, compute: Callable[[Iterable[Any]], None], rows: Iterator[Any], count: int) -> None:
+    def call_each(self, compute: Callable[[Iterator[Any]], None], rows: Iterator[Any], count: int) -> None:
         """Passes so many rows to a function that adds to results for each, some at a time."""
         sent = before = monotonic()
         while count > 0:

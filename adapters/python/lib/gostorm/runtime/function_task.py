@@ -3,12 +3,12 @@ from __future__ import annotations
 
 from time import monotonic
 
-from gostorm.protocol.block_results import SCALARS, Encoded
+from gostorm.protocol.block_results import SCALARS, Encoded, integers_of
 from gostorm.runtime.block_task import BlockTask, rows_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Iterable, Sequence
+    from typing import Any, Iterable, Iterator, Sequence
 
     from gostorm.describe.sql_functions import FunctionBolt
 
@@ -18,15 +18,23 @@ class FunctionTask(BlockTask):
 
     component: FunctionBolt
 
+    def open(self) -> None:
+        super().open()
+        self.results.has_only_integers = True
+
     def handle_block(self, message: dict[str, Any]) -> None:
+        if type(message["block"]) is str:
+            message["block"] = integers_of(message["block"])
         rows, source = rows_of(message), self.source(message)
         if source.is_typed:
             rows = (call[0] for call in source.typed([[list(row), ""] for row in rows]))
         if self.component.is_vectorized:
+            self.results.has_only_integers = False
             self._call_all(list(rows))
         elif len(message["block"]) == message["rows"] and not source.is_typed:
             self.call_each(self._call_with_one, iter(message["block"]), message["rows"])
         else:
+            self.results.has_only_integers = False
             self.call_each(self._call, rows, message["rows"])
 
     def dump(self, values: Sequence[Any]) -> Encoded:
@@ -41,15 +49,31 @@ class FunctionTask(BlockTask):
             except Exception as error:
                 self.fail_row(error)
 
-    def _call_with_one(self, arguments: Iterable[Any]) -> None:
+    def _call_with_one(self, arguments: Iterator[Any]) -> None:
         """Does the same as _call for one argument, in half the time."""
         results, call = self.results.rows, self.component.call
+        if self.results.has_only_integers:
+            self._call_while_integers(arguments)
         for argument in arguments:
             try:
                 result = call(argument)
                 results.append(result if type(result) in SCALARS else self._encoded(result))
             except Exception as error:
                 self.fail_row(error)
+
+    def _call_while_integers(self, arguments: Iterator[Any]) -> None:
+        """Does the same up to the first other result, which ends has_only_integers."""
+        results, call = self.results.rows, self.component.call
+        try:
+            for argument in arguments:
+                result = call(argument)
+                if result.__class__ is not int:
+                    self.results.has_only_integers = False
+                    return results.append(result if type(result) in SCALARS else self._encoded(result))
+                results.append(result)
+        except Exception as error:
+            self.results.has_only_integers = False
+            self.fail_row(error)
 
     def _encoded(self, result: Any) -> str:
         return self.dump([self.result_of(result)])

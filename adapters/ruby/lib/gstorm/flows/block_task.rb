@@ -11,7 +11,7 @@ module Gstorm
   # and yields the exception of each row that fails. tuples: their class. values: those of all rows, width for each.
   class BlockTask < BoltTask
     # The maximum number of calls between two readings of the clock.
-    MOST_CALLS = 512
+    MOST_CALLS = 2048
 
     private
 
@@ -32,8 +32,10 @@ module Gstorm
       return super unless message.key?("block")
 
       @results.first = message["first"]
-      compute(tuple_class(message), message["block"], message["rows"])
-      message["block"].clear # see BlockResults#encode
+      values = message["block"]
+      values = values.unpack1("m0").unpack("l<*") if values.is_a?(String)
+      compute(tuple_class(message), values, message["rows"])
+      values.clear # see BlockResults#encode
     end
 
     def compute(tuples, values, count)

@@ -20,7 +20,7 @@ module Gstorm
         end
       end
 
-      def features = ["block"]
+      def features = %w[block integers]
     end
 
     # Answers a call that has not come in a block. One without a list of arguments is a retraction.
@@ -58,6 +58,13 @@ module Gstorm
       @results.values << (String === result ? result.dup : result) # the next call may change it
     end
 
+    # Like gstorm_add, but it calls failed with the error.
+    def gstorm_add_or_fail(result, failed)
+      gstorm_add(result)
+    rescue EmitError => e
+      failed.call(e)
+    end
+
     private
 
     def on_init
@@ -70,15 +77,27 @@ module Gstorm
 
     # Returns the lambda that adds the results for rows with so many arguments. It calls a method at the top of a file by its name, which takes a
     # quarter of the time of Method#call.
+    #
+    # Its first loop runs until a result is no Integer, and never again. It needs no call for that check: 0 | result raises for other classes.
     def loop_over(width)
       arguments = width == 1 ? "values[row]" : Array.new(width) { |place| "values[row * #{width} + #{place}]" }.join(", ")
       is_top_method = @function.is_a?(Method) && MAIN.equal?(@function.receiver) && @function.name.match?(/\A[a-z_]\w*[?!]?\z/)
+      call = "#{is_top_method ? "self.#{@function.name}" : "function.call"}(#{arguments})"
       MAIN.instance_eval(<<~RUBY, __FILE__, __LINE__ + 1)
+        returns_integers = true
         lambda do |bolt, function, values, from, to, plain, failed|
           row = from - 1
+          result = 0
+          begin
+            plain << (result = 0 | (result = #{call})) while (row += 1) < to if returns_integers
+          rescue StandardError, ScriptError, SystemStackError => e
+            returns_integers = Integer === result # then the function has raised
+            returns_integers ? failed.call(e) : bolt.gstorm_add_or_fail(result, failed)
+            retry
+          end
           while (row += 1) < to
             begin
-              result = #{is_top_method ? "self.#{@function.name}" : "function.call"}(#{arguments})
+              result = #{call}
               if Integer === result then plain << result
               elsif result.instance_of?(String) && result.ascii_only? then plain << result + "" # a copy, because the next call may change it
               else bolt.gstorm_add(result)
@@ -120,11 +139,7 @@ module Gstorm
     end
 
     def add_column(returned, count, failed)
-      column(returned, count).each do |result|
-        gstorm_add(result)
-      rescue EmitError => e
-        failed.call(e)
-      end
+      column(returned, count).each { |result| gstorm_add_or_fail(result, failed) }
     rescue EmitError => e
       count.times { failed.call(e) }
     end

@@ -1,0 +1,41 @@
+package session
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"errors"
+
+	"github.com/gstorm/gstorm/internal/value/packed"
+)
+
+// With multilang.FeatureIntegers, a block whose values are all integers of 32 bits may be binary. Python takes longer to parse and to
+// format a number than to call a simple function with it.
+
+// integerSize is the number of bytes of such a value.
+const integerSize = 4
+
+// AddIntegers appends the arguments of a packed call to values that are empty or Binary. It returns false, and leaves the values invalid,
+// unless all arguments are such integers.
+func (v *BlockValues) AddIntegers(call []byte) bool {
+	var arguments int
+	v.Text, arguments = packed.AppendInt32Arguments(v.Text, call)
+	v.Binary = true
+	return arguments > 0 && v.count(arguments)
+}
+
+// beginIntegers decodes the base64 of a binary block of results, and returns the number of its values.
+func (r *Results) beginIntegers(text []byte) (values int, err error) {
+	r.binary, err = base64.StdEncoding.AppendDecode(r.binary[:0], text)
+	if err != nil || len(r.binary)%integerSize != 0 {
+		return 0, errors.New(`"block" is neither a list nor base64 of integers`)
+	}
+	r.integers = r.binary
+	return len(r.binary) / integerSize, nil
+}
+
+// nextInteger takes the next value of a binary block.
+func (r *Results) nextInteger() int64 {
+	n := int32(binary.LittleEndian.Uint32(r.integers))
+	r.integers = r.integers[integerSize:]
+	return int64(n)
+}
