@@ -16,7 +16,7 @@ import (
 
 // The text of a row is valid UTF-8, because dead letters and processes take it as JSON. It has one of two formats; see spec/sql.md.
 //
-// Format 1 is base64 of what value.AppendRow writes. Writing and reading it took a fifth of the time that a simple function adds to a query.
+// Format 1 is base64 of what value.AppendRow writes. With it, passing the row took a third of the time that a simple function added to a query.
 //
 // Format 2 needs one pass, and no branch on the size of a number. After format2, each value begins with the digit of its value.Kind.
 const format2 = '~'
@@ -64,7 +64,7 @@ func Append(dst []byte, row value.Row) []byte {
 	return dst
 }
 
-// isShortASCII takes a third of the time of utf8.ValidString.
+// isShortASCII has no loop. utf8.ValidString checks such a text byte by byte.
 func isShortASCII(text string) bool {
 	b := box.Bytes(text)
 	switch n := len(b); {
