@@ -37,7 +37,10 @@ class FastPathTest < Minitest::Test
     "(@text ||= +'') << 'x'; [[@text]] * 3", "@text << 'y'; [[@text]] * 3", "[Object.new.to_json.size.positive?]"
   ].freeze
 
-  CODES = [*VALUES, *DOINGS.flat_map { |doing| VALUES.map { |value| format(doing, value) } }, *ODD].freeze
+  # After such a result, the next tuple takes the loop of Splitting.
+  SPLIT = "[['x'], ['y'], ['z']]"
+
+  CODES = [*VALUES, *DOINGS.flat_map { |doing| VALUES.map { |value| format(doing, value) } }, *ODD, *[*VALUES, *ODD].flat_map { |code| [SPLIT, SPLIT, code] }].freeze
 
   # Returns the task's messages for CODES, grouped by tuple. fast: false replaces the fast paths by the slow one.
   def said_to_all(options, fast:)
@@ -45,8 +48,8 @@ class FastPathTest < Minitest::Test
       require "gstorm"
       require "set"
       class Text < String; def to_json(*) = '"own"'; end
-      class Own; def to_json = "[1]"; end
-      Gstorm::BoltCollector.prepend(Module.new { def columns = nil; def answer(*) = false; def emit_text(*) = false }) unless #{fast}
+      class Own; def to_json(*) = "12,50"; end
+      Gstorm::BoltCollector.prepend(Module.new { def answer(*) = false; def emit_text(*) = false }) unless #{fast}
       class B < Gstorm::Bolt
         on_receive(#{options}) { |t| @first ||= t; eval(t.word) }
       end
@@ -93,7 +96,7 @@ class FastPathTest < Minitest::Test
       require "gstorm"
       require "set"
       class Text < String; def to_json(*) = '"own"'; end
-      class Own; def to_json = "[1]"; end
+      class Own; def to_json(*) = "12,50"; end
       Gstorm::SpoutCollector.prepend(Module.new { def emit_plain(*) = false }) unless #{fast}
       class S < Gstorm::#{base}
         SENDING = #{SENDING.inspect}

@@ -8,6 +8,7 @@ require "gstorm/duration"
 require "gstorm/tuple"
 require "gstorm/diagnostics/block_parameters"
 require "gstorm/diagnostics/result_guard"
+require "gstorm/runtime/splitting"
 require "gstorm/runtime/windowing"
 
 module Gstorm
@@ -22,6 +23,7 @@ module Gstorm
   #   end
   class Bolt
     include Component
+    include Splitting
     extend ErrorRules
 
     RECEIVE_OPTIONS = { emit: true, ack: true, anchor: true, stream: nil }.freeze
@@ -229,38 +231,32 @@ module Gstorm
     end
 
     # Handles the tuples of a frame. tuples: their class. rows: their values. first: the id of the first tuple; the ids
-    # are consecutive. A bolt spends most of its time here, so a column is added to the outbox directly, and
-    # BoltCollector#answer is a fast path for most other tuples. The rest are finished as in gstorm_execute.
+    # are consecutive. A bolt spends most of its time here, so BoltCollector#answer is a fast path for most tuples. The
+    # others are finished as in gstorm_execute. After the result of a split, Splitting takes over.
     #
     # If a handler raises an exception, the method yields the exception and the tuple, and continues with the next tuple
     # unless the block raises too.
     def gstorm_execute_all(tuples, first, rows)
       count = rows.size
       i = look = 0
-      columns = @gstorm_collector.columns if @gstorm_fast && @gstorm_auto_emit && !@gstorm_each
-      outbox = @gstorm_collector.gstorm_session.outbox
       begin
-        texts = nil # of the outbox, while consecutive tuples are answered with columns
         while i < count
           look += @gstorm_collector.pace if i == look
+          next i = gstorm_split(tuples, first, rows, i, [look, count].min) if @gstorm_splits
+
           id = first + i
           @gstorm_id = id if @gstorm_auto_anchor
           @gstorm_tuple = tuple = tuples.allocate.gstorm_fill(id, rows[i])
           i += 1
           @gstorm_emitted = false
           output = on_receive(tuple)
-          if columns && !@gstorm_emitted && !tuple.gstorm_settled && (text = columns.of_rows(id, output))
-            (texts ||= outbox.answer_from(id)) << text
-            outbox.answered = id
-            tuple.gstorm_settled = true
-          else
-            texts = nil
-            output = nil if @gstorm_emitted || !@gstorm_auto_emit
-            gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
-          end
+          output = nil if @gstorm_emitted || !@gstorm_auto_emit
+          answer = @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
+          answer ? @gstorm_splits = answer == :split : gstorm_finish_tuple(tuple, output)
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
-        yield e, tuple
+        i = @gstorm_id - first + 1 if @gstorm_id
+        yield e, @gstorm_tuple
         retry
       ensure
         @gstorm_tuple = @gstorm_id = nil

@@ -40,7 +40,7 @@ module Gstorm
     def add_strings(strings)
       return false if strings.empty?
 
-      text = WireValues.dump_strings(strings) or return false
+      text = WireValues.text_with_strings(strings, strings) or return false
       text.setbyte(0, COMMA) # ["a","b"] becomes ,"a","b" without a copy
       @has_texts = true
       @values << text.chop!

@@ -80,11 +80,11 @@ module Gstorm
     # Whether JSON.generate can write the value without conversion.
     def plain?(value) = value.is_a?(String) ? plain_text?(value) : plain_other?(value)
 
-    # Returns the JSON text of an Array, or nil if an element is no plain text.
-    def dump_strings(strings)
+    # Returns the JSON text of a value whose parts are plain but for an Array of strings, or nil if an element of that is no plain text.
+    def text_with_strings(value, strings)
       return unless strings.all?(String)
 
-      text = PLAIN.generate(strings)
+      text = PLAIN.generate(value)
       text if text.ascii_only? || strings.all? { |string| plain_text?(string) }
     rescue JSON::JSONError, EncodingError
       PLAIN.depth = 0 # it counts the levels of the value that has failed
@@ -160,7 +160,7 @@ module Gstorm
     def no_number(value, path) = "#{path} is #{value}, which JSON has no number for"
 
     def own_json(value, path)
-      if !value.respond_to?(:to_json) || METHOD.bind_call(value, :to_json).owner.name.to_s.start_with?("JSON::", "Gstorm::StrictJson")
+      if !value.respond_to?(:to_json) || METHOD.bind_call(value, :to_json).owner.name.to_s.start_with?("JSON::")
         raise EmitError, "#{path} is a #{CLASS.bind_call(value)}, which can't be sent: give it to_json, or emit its parts"
       end
 

@@ -1,19 +1,18 @@
 # frozen_string_literal: true
 
-require "gstorm/protocol/columns"
 require "gstorm/runtime/collector"
 
 module Gstorm
   # Emits, acks and fails tuples for a bolt.
   class BoltCollector < Collector
-    # The Columns of the default stream; nil: results can't be sent as columns.
-    attr_reader :columns
+    # Fewer returned tuples are cheaper as they are than as a column.
+    MIN_COLUMN = 3
 
     def initialize(...)
       super
       @texts = @outbox.texts
       @result_arity = @arity
-      @columns = (Columns.make if @arity == 1 && @session.feature?("columns"))
+      @sends_columns = @arity == 1 && @session.feature?("columns")
       @awaits_true = @awaits_false = true # answer leaves the first of each to its caller: see second_boolean?
       @order = Mutex.new if @session.classic?
     end
@@ -42,19 +41,21 @@ module Gstorm
 
     # The fast path after the handler of a tuple that came in a batch: emits the handler's output on the default stream,
     # anchored to the tuple, and acks the tuple. output: nil or false to emit nothing. each: whether each element of the
-    # output is a tuple. Returns false, without having done anything, if the caller has to use emit_rows and ack.
+    # output is a tuple. Returns false, without having done anything, if the caller has to use emit_rows and ack. Returns :split
+    # if the output had an Array with a String for each tuple, and otherwise true.
     def answer(id, tuple, output, each)
       return false if tuple.gstorm_settled
 
       if output
-        text = result_text(id, output, each) or return false
+        column = column_text(id, output, each) if @sends_columns && output.is_a?(Array)
+        text = column || result_text(id, output, each) or return false
       elsif @awaits_false && !output.nil?
         return false
       end
 
       tuple.gstorm_settled = true
       @outbox.answer(id, text)
-      true
+      column && !each ? :split : true
     end
 
     # Notes that a handler has returned true or false. Returns true once, when it has returned both for a consumed stream with one field.
@@ -67,7 +68,7 @@ module Gstorm
     end
 
     # Makes answer leave all output to its caller, which checks it first.
-    def leave_results = @result_arity = @columns = nil
+    def leave_results = @result_arity = @sends_columns = nil
 
     # Only the first ack or fail of a tuple has an effect.
     def ack(tuple)
@@ -84,11 +85,25 @@ module Gstorm
 
     # Returns the output of a handler as TupleTexts has it, or nil if it needs a conversion or a check.
     def result_text(id, output, each)
-      return @columns&.of_values(id, output) if each
+      return if each
       return rows_text(id, output[0].is_a?(Array) ? output : [output]) if output.is_a?(Array)
 
       is_first_true = @awaits_true && true == output
       rows_text(id, [[output]]) unless is_first_true
+    end
+
+    # Like result_text, for an Array of tuples that have one String each.
+    def column_text(id, output, each)
+      column = output
+      unless each
+        return unless output.size >= MIN_COLUMN && output[0].is_a?(Array) && output[0][0].is_a?(String)
+
+        column, other_column = output.transpose # the fastest check that all rows have the same size
+        return if other_column
+      end
+      WireValues.text_with_strings([id, 1, column], column) if !column.empty? && column.size <= MAX_ROWS
+    rescue IndexError, TypeError
+      nil
     end
 
     def rows_text(id, rows)

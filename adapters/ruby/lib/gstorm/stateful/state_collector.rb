@@ -50,10 +50,5 @@ module Gstorm
       tuple.equal?(@effects.tuple) ? tuple.gstorm_settled = true : super
       nil
     end
-
-    private
-
-    # Bolt tries a column itself, and Stateful does not.
-    def result_text(id, output, each) = (@columns&.of_rows(id, output) unless each) || super
   end
 end
