@@ -7,6 +7,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/sql/callrow"
+	"github.com/gstorm/gstorm/multilang"
 )
 
 // mostHurried is the number of failed rows up to which a newer result makes the obsolete retry due at once. With more, the search would cost too much.
@@ -75,7 +76,7 @@ func (o *ObsoleteCalls) See(result gstorm.Tuple) {
 
 // WithoutArguments returns a call with a row and no arguments. The function's bolt answers it with null, and does not call the function.
 func WithoutArguments(source *gstorm.Source, row string) gstorm.Tuple {
-	return gstorm.Tuple{Source: source, JSON: []byte(`[null,"` + row + `"]`)}
+	return gstorm.Tuple{Source: source, JSON: append(multilang.AppendString([]byte("[null,"), row), ']')}
 }
 
 // Disarm removes the arguments of the obsolete calls among retries, so that they pass the function's bolt as retractions do.
