@@ -1,5 +1,6 @@
 # frozen_string_literal: true
 
+require "gstorm/protocol/splitting"
 require "gstorm/runtime/batching"
 require "gstorm/runtime/bolt_collector"
 require "gstorm/component"
@@ -8,7 +9,6 @@ require "gstorm/duration"
 require "gstorm/tuple"
 require "gstorm/diagnostics/block_parameters"
 require "gstorm/diagnostics/result_guard"
-require "gstorm/runtime/splitting"
 require "gstorm/runtime/windowing"
 
 module Gstorm
