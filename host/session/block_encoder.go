@@ -24,15 +24,24 @@ type BlockValues struct {
 // AddRows adds rows to the open frame of a block, or begins one with their ID. It appends the frames before it to dst.
 func (e *TupleEncoder) AddRows(dst []byte, id uint64, source *gstorm.Source, values BlockValues) []byte {
 	b := &e.block
-	isAlike := b.Width == values.Width && b.Binary == values.Binary
-	isFull := b.Rows >= largeBlockRows || b.Rows >= blockRows && !e.LargeBlocks
-	if b.Rows == 0 || isFull || !isAlike || !sameSender(source, e.blockSource) {
+	if !e.fitsOpenBlock(source, values) {
 		dst = e.End(dst)
 		e.first, e.blockSource, b.Width, b.Binary = id, source, values.Width, values.Binary
 	}
 	b.Text = append(b.Text, values.Text...)
 	b.Rows += values.Rows
 	return dst
+}
+
+// fitsOpenBlock reports whether a frame of a block is open, has room, and has rows of the same sender and encoding.
+func (e *TupleEncoder) fitsOpenBlock(source *gstorm.Source, values BlockValues) bool {
+	b, limit := &e.block, blockRows
+	if e.LargeBlocks {
+		limit = largeBlockRows
+	}
+	isOpenWithRoom := b.Rows > 0 && b.Rows < limit
+	hasSameEncoding := b.Width == values.Width && b.Binary == values.Binary
+	return isOpenWithRoom && hasSameEncoding && sameSender(source, e.blockSource)
 }
 
 // AddArrays is Add for the rows of a RowEncoder with Arrays, which get consecutive IDs. The child must take batches of JSON.

@@ -214,7 +214,8 @@ func (s *boltSession) encode(id uint64, t *gstorm.Tuple) (err error) {
 	return nil
 }
 
-// encodeSingle is encodeRows for a tuple with JSON. Sources send one before each block, so it would split their frames in another form.
+// encodeSingle is encodeRows for one tuple that has JSON. Sources send a single tuple before each block, so binary blocks could not
+// share a frame if that tuple were always text.
 func (w *blockWriter) encodeSingle(t *gstorm.Tuple, types *typed.Converter) bool {
 	w.single.reset()
 	if w.binary && types == nil && w.single.values.AddIntegers(t.Packed) {

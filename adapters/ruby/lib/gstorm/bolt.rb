@@ -252,10 +252,11 @@ module Gstorm
           output = on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
           answer = @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
-          answer ? @gstorm_splits = answer == :split : gstorm_finish_tuple(tuple, output)
+          @gstorm_splits = answer == :split
+          gstorm_finish_tuple(tuple, output) unless answer
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
-        i = @gstorm_id - first + 1 if @gstorm_id
+        i = @gstorm_id - first + 1 if @gstorm_id # gstorm_split has not returned its index
         yield e, @gstorm_tuple
         retry
       ensure

@@ -137,7 +137,7 @@ module Gstorm
       flush if text && text.bytesize >= LIMIT
     end
 
-    # Returns an Array for a caller that has no time to call answer. For this id and each next one, it appends a complete text to the Array, and
+    # Lets a hot loop inline answer. Returns the Array of texts: for this id and each next one, the caller appends a complete text, and
     # then sets answered. The Array is valid until answer is called or a handler emits.
     def answer_from(id)
       skip_to(id) unless id == @answered + 1
