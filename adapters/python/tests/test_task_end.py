@@ -34,6 +34,18 @@ def test_a_host_that_has_gone_is_no_error(sources):
     assert (host.stdout(), host.stderr()) == ("closed\n", "")
 
 
+def test_nothing_is_imported_while_the_process_ends(sources):
+    """Python crashes at its exit if a daemon thread waits for the import lock."""
+    host = bolt(sources, ECHO + "\ndef cleanup(self): sys.addaudithook(show_import)", head="""
+        import os, sys
+        def show_import(event, arguments):
+            if event == "import":
+                os.write(2, arguments[0].encode())
+        """)
+    host.handle("a")
+    assert (host.finish(), host.stderr()) == (0, "")
+
+
 @pytest.mark.parametrize("code, status", [("sys.exit(3)", 3), ("sys.exit()", 0), ("sys.exit('bye')", 1), ("os._exit(5)", 5)])
 def test_exit_in_user_code_is_the_status_and_loses_nothing(sources, code, status):
     host = bolt(sources, process(f"self.emit([1]); {code}"), head="import os, sys")

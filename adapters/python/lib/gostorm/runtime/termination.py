@@ -11,6 +11,10 @@ from time import monotonic, sleep
 
 from gostorm.errors import Terminated
 
+# Not imported by the daemon threads that use it. Python frees its import lock when it exits, and a thread that still waits for
+# the lock then crashes the process.
+from gostorm.runtime.unfinished import flush_files, report_unfinished, terminate_children, unfinished_names
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
@@ -94,8 +98,6 @@ class Termination:
         self._exit_unfinished(1)
 
     def _wait_for_end(self, limit: float | None, leave: Callable[[list[Any]], None]) -> None:
-        from gostorm.runtime.unfinished import unfinished_names
-
         began = monotonic()
         is_told = False
         self._read()
@@ -114,8 +116,6 @@ class Termination:
         self._exit_unfinished(TERMINATED)
 
     def _exit_unfinished(self, status: int) -> None:
-        from gostorm.runtime.unfinished import flush_files, report_unfinished, terminate_children
-
         for step in (partial(report_unfinished, self._session), flush_files, terminate_children):
             try:
                 step()
