@@ -111,7 +111,7 @@ class BatchTest < Minitest::Test
     bolt("on_receive { |t| t.word.chars.map { |c| [c] } }") do |host|
       host.write(batch(17, "ab", "c"))
       host.take_until("batch")
-      assert_equal [[17, ["a"], ["b"]], [18, ["c"]]], host.messages.last["emits"][0]["tuples"]
+      assert_equal([[17, ["a"], ["b"]], [18, ["c"]]], host.messages.last["emits"][0]["tuples"].map { |id, *rows| [id, *Batches.tuples_of(rows)] })
     end
   end
 

@@ -37,10 +37,7 @@ class FastPathTest < Minitest::Test
     "(@text ||= +'') << 'x'; [[@text]] * 3", "@text << 'y'; [[@text]] * 3", "[Object.new.to_json.size.positive?]"
   ].freeze
 
-  # After such a result, the next tuple takes the loop of Splitting.
-  SPLIT = "[['x'], ['y'], ['z']]"
-
-  CODES = [*VALUES, *DOINGS.flat_map { |doing| VALUES.map { |value| format(doing, value) } }, *ODD, *[*VALUES, *ODD].flat_map { |code| [SPLIT, SPLIT, code] }].freeze
+  CODES = [*VALUES, *DOINGS.flat_map { |doing| VALUES.map { |value| format(doing, value) } }, *ODD].freeze
 
   # Returns the task's messages for CODES, grouped by tuple. fast: false replaces the fast paths by the slow one.
   def said_to_all(options, fast:)

@@ -232,18 +232,16 @@ module Gstorm
 
     # Handles the tuples of a frame. tuples: their class. rows: their values. first: the id of the first tuple; the ids
     # are consecutive. A bolt spends most of its time here, so BoltCollector#answer is a fast path for most tuples. The
-    # others are finished as in gstorm_execute. After the result of a split, Splitting takes over.
+    # others are finished as in gstorm_execute. A split has a faster loop in Splitting.
     #
     # If a handler raises an exception, the method yields the exception and the tuple, and continues with the next tuple
     # unless the block raises too.
     def gstorm_execute_all(tuples, first, rows)
       count = rows.size
-      i = look = 0
+      i = look = gstorm_split(tuples, first, rows)
       begin
         while i < count
           look += @gstorm_collector.pace if i == look
-          next i = gstorm_split(tuples, first, rows, i, [look, count].min) if @gstorm_splits
-
           id = first + i
           @gstorm_id = id if @gstorm_auto_anchor
           @gstorm_tuple = tuple = tuples.allocate.gstorm_fill(id, rows[i])
@@ -251,13 +249,10 @@ module Gstorm
           @gstorm_emitted = false
           output = on_receive(tuple)
           output = nil if @gstorm_emitted || !@gstorm_auto_emit
-          answer = @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
-          @gstorm_splits = answer == :split
-          gstorm_finish_tuple(tuple, output) unless answer
+          gstorm_finish_tuple(tuple, output) unless @gstorm_fast && @gstorm_collector.answer(id, tuple, output, @gstorm_each)
         end
       rescue Exception => e # rubocop:disable Lint/RescueException -- the host needs to know the tuple in any case
-        i = @gstorm_id - first + 1 if @gstorm_id # gstorm_split has not returned its index
-        yield e, @gstorm_tuple
+        yield e, tuple
         retry
       ensure
         @gstorm_tuple = @gstorm_id = nil

@@ -35,9 +35,6 @@ module Gstorm
     # The TupleTexts by which a handler emits texts that are anchored to its tuple.
     attr_reader :texts
 
-    # See answer_from.
-    attr_writer :answered
-
     # Whether more input waits for the handlers' thread.
     attr_writer :busy
 
@@ -137,11 +134,12 @@ module Gstorm
       flush if text && text.bytesize >= LIMIT
     end
 
-    # Lets a hot loop inline answer. Returns the Array of texts: for this id and each next one, the caller appends a complete text, and
-    # then sets answered. The Array is valid until answer is called or a handler emits.
-    def answer_from(id)
-      skip_to(id) unless id == @answered + 1
-      @texts.completed
+    # Like answer, for the tuples with the ids first to last. text: the texts of all of them, separated by commas, or nil.
+    def answer_all(first, last, text)
+      skip_to(first) unless first == @answered + 1
+      @texts.add(text) if text
+      @answered = last
+      flush if text && text.bytesize >= LIMIT
     end
 
     # Sends the answer to a command, together with the collected messages.

@@ -22,12 +22,6 @@ module Gstorm
       @texts << text
     end
 
-    # Completes the last text, and returns the Array of all, to which the caller may append complete ones until the next emit.
-    def completed
-      close
-      @texts
-    end
-
     # Adds a tuple of one text, in which JSON must not need escapes. Returns the length of the anchor's text.
     def emit(id, text)
       if id == @open_id

@@ -91,6 +91,15 @@ module Gstorm
       nil
     end
 
+    # Returns the JSON text of Arrays that end with an Array of Strings, or nil if one of these is no plain text.
+    def text_with_columns(results)
+      text = PLAIN.generate(results)
+      text if text.ascii_only? || results.all? { |result| result.last.all? { |string| plain_text?(string) } }
+    rescue JSON::JSONError, EncodingError
+      PLAIN.depth = 0
+      nil
+    end
+
     def plain_text?(string) = string.ascii_only? || string.encoding == Encoding::UTF_8 && string.valid_encoding?
 
     # Whether a value is a finite BigDecimal. That class may not be loaded.

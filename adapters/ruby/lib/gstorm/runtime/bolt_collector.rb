@@ -41,21 +41,34 @@ module Gstorm
 
     # The fast path after the handler of a tuple that came in a batch: emits the handler's output on the default stream,
     # anchored to the tuple, and acks the tuple. output: nil or false to emit nothing. each: whether each element of the
-    # output is a tuple. Returns false, without having done anything, if the caller has to use emit_rows and ack. Returns :split
-    # if the output had an Array with a String for each tuple, and otherwise true.
+    # output is a tuple. Returns false, without having done anything, if the caller has to use emit_rows and ack.
     def answer(id, tuple, output, each)
       return false if tuple.gstorm_settled
 
       if output
-        column = column_text(id, output, each) if @sends_columns && output.is_a?(Array)
-        text = column || result_text(id, output, each) or return false
+        text = column_text(id, output, each) if @sends_columns && output.is_a?(Array)
+        text ||= result_text(id, output, each) or return false
       elsif @awaits_false && !output.nil?
         return false
       end
 
       tuple.gstorm_settled = true
       @outbox.answer(id, text)
-      column && !each ? :split : true
+      true
+    end
+
+    # Whether the default stream has one field, and results may be sent as columns.
+    def sends_columns? = @sends_columns
+
+    # Like answer, for the tuples with the ids first to last. results: [id, 1, Strings] for each tuple that emits some. Returns false, without
+    # having done anything, if a String needs a conversion.
+    def answer_columns(first, last, results)
+      unless results.empty?
+        text = WireValues.text_with_columns(results) or return false
+        text.delete_prefix!("[").chop!
+      end
+      @outbox.answer_all(first, last, text)
+      true
     end
 
     # Notes that a handler has returned true or false. Returns true once, when it has returned both for a consumed stream with one field.

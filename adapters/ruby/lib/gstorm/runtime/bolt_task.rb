@@ -12,7 +12,12 @@ module Gstorm
     def open(component)
       super
       @by_frame = component.is_a?(Bolt) && !component.is_a?(Batching)
-      @session.handles { component.gstorm_tuple } if @by_frame
+      return unless @by_frame
+
+      @session.handles do
+        component.gstorm_answer_soon
+        component.gstorm_tuple
+      end
     end
 
     def work
