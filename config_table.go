@@ -32,7 +32,7 @@ var keySections = []keySection{
 			meaning: "a tree fails if a bolt holds one of its tuples for this long without an answer; time in queues does not count"},
 		{name: TopologyEnableTimeouts, takes: boolean, defaultValue: true, passed: true,
 			meaning: "false: trees never time out"},
-		{name: TopologyMaxSpoutPending, takes: atLeast(1), unset: "no limit; 4,000 if windows or joins use the spout's event time, or its rows travel in blocks; otherwise 262,144 with checkpoints", passed: true,
+		{name: TopologyMaxSpoutPending, takes: atLeast(1), unset: "no limit; 4,000 if windows or joins use the spout's event time, or its rows travel in blocks; 16,000 if such blocks go to a function or a step in a process; otherwise 262,144 with checkpoints", passed: true,
 			meaning: "number of pending trees at which a spout task is not asked for more tuples"},
 		{name: TopologyAckerExecutors, takes: atLeast(0), passed: true,
 			meaning: "0: tuples are not tracked; any other number has no effect"},

@@ -32,6 +32,9 @@ const (
 	// timedPending is the default limit of pending trees for a spout whose event time is used. The watermark waits for the oldest
 	// tree, and windows and joins hold all that is newer. It also keeps the blocks of a spout in the CPU's cache.
 	timedPending = 4_000
+	// computingPending replaces it for blocks that pass through a function in a process. With fewer rows in flight, the worker and the
+	// process wait for each other, which takes a twentieth of the job's CPU time.
+	computingPending = 16_000
 	// mostPostponed is how many failures may wait for their delay before the spout is not asked for tuples any more.
 	mostPostponed = 1000
 	// mostHeld is how many acks may wait for a checkpoint before the spout is not asked for tuples any more.
@@ -70,6 +73,7 @@ type SpoutLoop struct {
 	Commands    chan bool     // true: activate, false: deactivate
 	kinds       atomic.Uint32 // of the messages that its processes have emitted: see NoteMessage
 	feedsRounds bool          // its tuples go to a query in lockstep, and to no code of the user
+	feedsCalls  bool          // its tuples go to a function of SQL, or to steps of a flow without state
 	active      bool
 	Finished    bool // the spout has said that it has no more tuples
 	exited      bool // its process has ended in order, so nobody is left to be told
@@ -108,6 +112,7 @@ func NewSpoutLoop(t *Task) *SpoutLoop {
 	l.findChecks()
 	l.feedsRounds = t.Env.Plan.LeadsTo(t.Component.ID, (*plan.Component).Lockstep) &&
 		!t.Env.Plan.LeadsTo(t.Component.ID, func(c *plan.Component) bool { return c.Implementation.Type != gstorm.BuiltinImplementation })
+	l.feedsCalls = t.Env.Plan.LeadsTo(t.Component.ID, (*plan.Component).OnlyComputes)
 	l.window = t.Env.Checkpoints.NewAckWindow()
 	t.Env.Loops = append(t.Env.Loops, l)
 	if l.limit.Store(l.usualLimit()); t.Env.Checkpoints != nil {
@@ -132,6 +137,8 @@ func (l *SpoutLoop) usualLimit() int64 {
 	switch {
 	case l.feedsRounds:
 		return 2 * rounds.MostTuples // it reads the tuples of the next round during one
+	case l.feedsCalls && l.Blocks.Load():
+		return computingPending
 	case l.timed(), l.Blocks.Load():
 		return timedPending
 	case l.Env.Checkpoints != nil:

@@ -33,9 +33,15 @@ module Gstorm
 
       @results.first = message["first"]
       values = message["block"]
-      values = values.unpack1("m0").unpack("l<*") if values.is_a?(String)
+      values = integers_of(values) if values.is_a?(String)
       compute(tuple_class(message), values, message["rows"])
       values.clear # see BlockResults#encode
+    end
+
+    # Returns the values of a binary block, and frees its text: see BlockResults#encode.
+    def integers_of(block)
+      binary = block.unpack1("m0")
+      binary.unpack("l<*").tap { [block, binary].each(&:clear) }
     end
 
     def compute(tuples, values, count)
