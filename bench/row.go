@@ -73,7 +73,7 @@ func libraryRows() []row {
 	for i, l := range languages {
 		one, ours := l.name+" split, own library", l.own+" split"
 		split = append(split, row{one, "Storm, " + l.storms, throughput, ours, []string{"Storm, " + l.storms + " split"}, []float64{60, 60, 7}[i], 0})
-		java = append(java, row{one, "Storm, all in Java", throughput, ours, javaTuned(), []float64{1, 1.6, 2}[i], 0})
+		java = append(java, row{one, "Storm, all in Java", throughput, ours, javaTuned(), []float64{1.2, 1.6, 2}[i], 0})
 		all, allOurs := "all in "+l.name+", own library", "all in "+l.own
 		if l.own == "py" {
 			java = append(java, row{one, "Redpanda Connect, subprocess in Python", throughput, ours, []string{"Redpanda Connect"}, 0, 0})
@@ -83,7 +83,6 @@ func libraryRows() []row {
 		}
 		whole = append(whole, row{all, "Storm, " + l.storms + " spout and split", throughput, allOurs, []string{"Storm, " + l.storms + " spout and split"}, 20, 0})
 	}
-	java = append(java, row{"Ruby split, bare loop", "Storm, all in Java", throughput, bareRuby, javaTuned(), 0, 0})
 	const ruby200, storm200 = "rb split, 200/s", "Storm, storm.rb split, 200/s"
 	rate := []row{
 		{"Ruby split, own library, 200/s", "Storm, storm.rb", p50, ruby200, []string{storm200}, 5, 0},

@@ -1,10 +1,6 @@
 package main
 
-import (
-	"slices"
-
-	"github.com/gstorm/gstorm/bench/measure"
-)
+import "slices"
 
 // needed has the needs of each unmodified library, and of each language of gstorm's libraries.
 var needed = map[string][]string{
@@ -40,7 +36,6 @@ const (
 	idsAhead     = "gstorm.task.ids.ahead=always"
 	allAhead     = "gstorm.commands.ahead=always"
 	stormNative  = "Storm, all Java"
-	bareRuby     = "bare rb split"
 )
 
 // sides returns all sides in the order in which a round runs them. Compared sides are close together.
@@ -74,7 +69,6 @@ func sides() []side {
 		stormWith("Storm, all Java, 1,000/s, tuned", "", nil, with(awake, "rate=1000")...),
 		flinkWith("Flink, 1,000/s", "rate=1000", "timeout=0"),
 	}
-	all = append(all, load(bareRuby, needed["rb"], "-split", measure.BareRuby))
 	for _, l := range languages {
 		all = append(all,
 			load(l.own+" split", needed[l.own], "-split", l.own),

@@ -32,17 +32,11 @@ func ShellCommand(library, role, components, libraries string) (Shell, error) {
 		return Shell{[]string{"python3", file + ".py"}, map[string]string{"PYTHONPATH": in("python")}}, nil
 	case "storm.js":
 		return Shell{[]string{"node", file + ".js"}, map[string]string{"NODE_PATH": in("javascript")}}, nil
-	case BareRuby: // with a heap as large as gstorm's tasks have
-		heap := map[string]string{"RUBY_GC_HEAP_FREE_SLOTS": "50000", "RUBY_GC_HEAP_INIT_SLOTS": "100000", "RUBY_GC_HEAP_0_INIT_SLOTS": "100000"}
-		return Shell{[]string{"ruby", "--disable-gems", file + "_bare.rb"}, heap}, nil
 	case "pystorm":
 		return Shell{[]string{in("venv/bin/python"), file + "_pystorm.py"}, nil}, nil
 	}
 	return Shell{}, fmt.Errorf("there is no %q, expected one of %s", library, strings.Join(Libraries, " "))
 }
-
-// BareRuby stands for a split bolt in Ruby without any library, in place of a library of ShellCommand.
-const BareRuby = "bare.rb"
 
 // Libraries are the libraries that ShellCommand supports.
 var Libraries = []string{"storm.rb", "storm.py", "storm.js", "pystorm"}
