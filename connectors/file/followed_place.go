@@ -15,6 +15,10 @@ import (
 // pathsPosition is the name of the position that has the option path. It also shows that a run has begun, if there was no file.
 const pathsPosition = "paths"
 
+// pathsFormat2 follows the patterns in that position if the run knew the rotated files behind symbolic links, and those with a date before their
+// extension. Without it, such files may have been read long ago under their former name.
+const pathsFormat2 = "format 2"
+
 // followedPlace is the stored offset in a followed file, and what identifies the file.
 type followedPlace struct {
 	place
@@ -47,7 +51,7 @@ func (f *followed) Positions() (_ map[string]json.RawMessage, err error) {
 		}
 	}
 	if f.task.Commits && f.task.Index == 0 {
-		f.positions[pathsPosition], err = json.Marshal(f.patterns)
+		f.positions[pathsPosition], err = json.Marshal(append(slices.Clone(f.patterns), pathsFormat2))
 	}
 	return f.positions, err
 }
@@ -57,7 +61,7 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 	if len(positions) == 0 {
 		return nil
 	}
-	first := start{resumes: true}
+	first := start{resumes: true, skipLogged: true}
 	var files []*followedFile
 	for _, id := range slices.Sorted(maps.Keys(positions)) {
 		s := &followedFile{id: id}
@@ -71,6 +75,9 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 			files, first.renamed, first.skipRotated = append(files, s), append(first.renamed, s.currentName()), true
 		case id == pathsPosition:
 			err = json.Unmarshal(positions[id], &patterns)
+			if last := len(patterns) - 1; last > 0 && patterns[last] == pathsFormat2 {
+				patterns, first.skipLogged = patterns[:last], false
+			}
 			first.skipRotated = first.skipRotated || !slices.Equal(patterns, f.patterns)
 		case id == f.forgottenName():
 			err = json.Unmarshal(positions[id], &f.forgotten)
@@ -144,16 +151,17 @@ func (p *followedPlace) rekey(e *entry) error {
 	return err
 }
 
-// currentName returns the name that the file's inode has now; "": it is no longer in its directory.
+// currentName returns the name that the file's inode has now; "": it is no longer in its directory, or in that of its target.
 func (p followedPlace) currentName() string {
 	if info, err := os.Stat(p.Name); err == nil && idOf(info).inode == p.Inode {
 		return p.Name
 	}
-	directory := filepath.Dir(p.Name)
-	entries, _ := os.ReadDir(directory) // a directory that is gone has no files
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && idOf(info).inode == p.Inode {
-			return filepath.Join(directory, e.Name())
+	for _, directory := range slices.Compact([]string{filepath.Dir(p.Name), filepath.Dir(targetOf(p.Name))}) {
+		entries, _ := os.ReadDir(directory) // a directory that is gone has no files
+		for _, e := range entries {
+			if info, err := e.Info(); err == nil && idOf(info).inode == p.Inode {
+				return filepath.Join(directory, e.Name())
+			}
 		}
 	}
 	return ""

@@ -68,7 +68,7 @@ func replacement(s *followedFile, e *entry) (bool, error) {
 
 // fullCopy reports whether an entry has all that was read of a file. For a short file, its name must also fit.
 func fullCopy(s *followedFile, e *entry) (bool, error) {
-	if s.tail != nil || !s.Fingerprint.strong() && !derived(e.name, s.Name) {
+	if s.tail != nil || !s.Fingerprint.strong() && !e.isCopyOf(s.Name) {
 		return false, nil
 	}
 	return e.has(s.Fingerprint)
@@ -76,7 +76,7 @@ func fullCopy(s *followedFile, e *entry) (bool, error) {
 
 // shortCopy reports whether an entry is a copy from before the last lines of a file were written. If so, it shortens the fingerprint.
 func shortCopy(s *followedFile, e *entry) (bool, error) {
-	if s.tail != nil || e.original != s && !(derived(e.name, s.Name) && s.truncated()) {
+	if s.tail != nil || e.original != s && !(e.isCopyOf(s.Name) && s.truncated()) {
 		return false, nil
 	}
 	whole, err := e.fingerprint()
@@ -96,7 +96,7 @@ func (p followedPlace) truncated() bool {
 // copied reports whether an entry is a copy of a file that still exists, as during copytruncate or compression.
 func (f *followed) copied(e *entry) (bool, error) {
 	for _, s := range f.files {
-		if s.Key != e.key || !derived(e.name, s.Name) {
+		if s.Key != e.key || !e.isCopyOf(s.Name) {
 			continue
 		}
 		if s.tail == nil && s.entry == nil { // the next poll looks for it, or forgets it

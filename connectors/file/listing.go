@@ -8,31 +8,11 @@ import (
 	"io/fs"
 	"math"
 	"os"
-	"path/filepath"
-	"regexp"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/gstorm/gstorm/connectors/line"
 )
-
-// rotationSuffix matches what log rotation adds to a name: a number or a date, and the extension of a compressed file.
-var rotationSuffix = regexp.MustCompile(`(\.\d+|[._-]\d{4}[\d._:T-]*)?(\.gz|\.zst)?$`)
-
-// unrotated returns the name that a file had before its rotation.
-func unrotated(name string) string { return name[:rotationSuffix.FindStringIndex(name)[0]] }
-
-// derived reports whether a name looks like that of a copy, as app.log.1, app.log.2.gz and app-old.log do for app.log.
-func derived(name, original string) bool {
-	stem := filepath.Base(original)
-	if end := strings.IndexAny(stem, "._-"); end > 0 && !strings.HasPrefix(filepath.Base(name), stem[:end]) {
-		return false // quickly, because thousands of files may be compared with each other
-	}
-	base, root := filepath.Base(name), unrotated(filepath.Base(original))
-	rest, ok := strings.CutPrefix(base, strings.TrimSuffix(root, filepath.Ext(root)))
-	return ok && name != original && base != root && strings.IndexAny(rest, "._-") == 0
-}
 
 // fileID identifies a file, whatever its name and content are.
 type fileID struct{ device, inode uint64 }
@@ -59,6 +39,7 @@ type entry struct {
 	info    os.FileInfo
 	held    *os.File  // of the watcher; nil: the file is opened by its name
 	matched bool      // it matches the patterns; otherwise it is a rotated file
+	log     string    // see rotatedFile
 	taken   bool      // this poll has identified it
 	polls   int       // how many polls have found it unchanged
 	since   time.Time // time of the first of them
@@ -87,10 +68,12 @@ func (l listing) list(patterns, others []string) (listing, error) {
 		if err := next.addMatches(pattern, l); err != nil {
 			return l, err
 		}
-		longer, _ := filepath.Glob(pattern + "?*") // a name that is not a valid pattern has no matches
-		for _, name := range longer {
-			if ok, _ := filepath.Match(filepath.Clean(pattern), filepath.Clean(unrotated(name))); ok {
-				others = append(others, name)
+	}
+	for _, pattern := range patterns {
+		for _, r := range rotatedFiles(pattern) {
+			count := len(next.entries)
+			if _ = next.add(r.name, false, l); len(next.entries) > count { // the user has not asked for this file
+				next.entries[count].log = r.log
 			}
 		}
 	}
@@ -122,11 +105,14 @@ func (l *listing) add(name string, matched bool, previous listing) error {
 	if e == nil || e.held != nil || e.matched != matched || !unchanged(e.info, info) {
 		e = &entry{info: info, since: time.Now()}
 	}
-	e.name, e.matched, e.taken = name, matched, false
+	e.name, e.log, e.matched, e.taken = name, "", matched, false
 	e.polls++
 	l.entries, l.byID[idOf(info)] = append(l.entries, e), e
 	return nil
 }
+
+// isCopyOf reports whether the file's name looks like that of a copy of another.
+func (e *entry) isCopyOf(original string) bool { return e.log == original || derived(e.name, original) }
 
 // open opens the file. The error is fs.ErrNotExist if it was renamed since the poll.
 func (e *entry) open() (*os.File, error) {

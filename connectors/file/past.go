@@ -135,7 +135,7 @@ func (f *finder) list(directory string) (err error) {
 func (p *pastFile) among(entries []*entry) (*entry, error) {
 	for _, e := range entries {
 		itself := idOf(e.info).inode == p.Inode || relocated(e.name, p.Name)
-		copied := p.Fingerprint.Length > 0 && derived(e.name, p.Name) || p.Fingerprint.strong() && e.matched
+		copied := p.Fingerprint.Length > 0 && e.isCopyOf(p.Name) || p.Fingerprint.strong() && e.matched
 		if !itself && !copied {
 			continue
 		}

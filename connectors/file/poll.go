@@ -25,6 +25,7 @@ const awaitedPart = "compressed files"
 // start configures the first poll of a run.
 type start struct {
 	skipRotated bool     // unknown rotated files are from before the spout's time
+	skipLogged  bool     // so are those with an entry.log, which the last run did not look for
 	atEnd       bool     // so is the content of the other unknown files
 	resumes     bool     // the offsets are those of a checkpoint
 	renamed     []string // other names to look at
@@ -86,7 +87,7 @@ func (f *followed) poll(first start) (err error) {
 func (f *followed) order() {
 	current, rotated := map[string]*followedFile{}, map[string][]*followedFile{}
 	for _, s := range f.files {
-		switch name := unrotated(s.Name); {
+		switch name := s.logName(); {
 		case s.tail == nil:
 		case name == s.Name && s.tail.left.IsZero():
 			current[name] = s
@@ -107,6 +108,14 @@ func (f *followed) order() {
 			s.after = files[i].tail
 		}
 	}
+}
+
+// logName returns the name that the file had before its rotation.
+func (s *followedFile) logName() string {
+	if s.entry != nil && s.entry.log != "" {
+		return s.entry.log
+	}
+	return unrotated(s.Name)
 }
 
 // check notices whether an open file was renamed or truncated. It closes a truncated one when its buffered lines are read.
@@ -159,7 +168,7 @@ func (f *followed) check(s *followedFile) error {
 func (f *followed) begin(e *entry, first start) error {
 	s := &followedFile{id: "file " + rand.Text(), followedPlace: followedPlace{Key: e.key, Fingerprint: e.start}}
 	switch {
-	case first.skipRotated && !e.matched, first.atEnd && e.compressed:
+	case first.skipRotated && !e.matched, first.skipLogged && e.log != "", first.atEnd && e.compressed:
 		s.Finished = true
 	case e.compressed && e.polls < stillPolls:
 		f.awaits = true
