@@ -94,7 +94,7 @@ func (c *client) retire(topics kadm.TopicDetails) error {
 type bounds struct {
 	group     kadm.OffsetResponses
 	low, high kadm.ListedOffsets
-	since     kadm.ListedOffsets // at the time of BeginAt; nil: there is none
+	since     kadm.ListedOffsets // at client.since; nil: there is none
 }
 
 func (c *client) bounds(ctx context.Context, topics []string) (bounds, error) {
@@ -108,9 +108,19 @@ func (c *client) bounds(ctx context.Context, topics []string) (bounds, error) {
 	}
 	b.group = group
 	if c.since > 0 && !c.started {
-		b.since, err = c.admin.ListOffsetsAfterMilli(ctx, c.since, topics...)
+		if b.since, err = c.admin.ListOffsetsAfterMilli(ctx, c.since, topics...); err == nil && !c.goesOn {
+			err = b.since.Error() // only the caller of BeginAt can do with earlier records
+		}
 	}
 	return b, explain(err)
+}
+
+// first returns the offset at which a partition begins if all of it is wanted: the one at client.since, or else its lowest.
+func (b bounds) first(p *partition, low int64) int64 {
+	if later, ok := b.since.Lookup(p.topic, p.number); ok && later.Err == nil {
+		return max(low, later.Offset)
+	}
+	return low
 }
 
 // listBounds returns the bounds low and high.
@@ -183,13 +193,13 @@ func (c *client) begin(topic kadm.TopicDetail, number int32, low, high int64, b 
 			return nil, err
 		}
 	case c.goesOn:
-		if later, ok := b.since.Lookup(p.topic, number); ok && later.Err == nil {
-			p.start = max(low, later.Offset)
-		}
+		p.start = b.first(p, low)
 		p.committed = p.start
-	case c.WasReset(p.name), c.values.Text("start") == startEarliest:
+	case c.WasReset(p.name):
+	case c.values.Text("start") == startEarliest:
+		p.start = b.first(p, low)
 	default:
-		c.startByGroup(p, low, high, b.group)
+		c.startByGroup(p, low, high, b)
 	}
 	p.next = p.start
 	if !c.started {
@@ -217,13 +227,13 @@ func (c *client) begin(topic kadm.TopicDetail, number int32, low, high int64, b 
 
 // startByGroup sets the start of a partition without a position. What is missing after the group's offset is reported as lost: an error would end
 // each further run too.
-func (c *client) startByGroup(p *partition, low, high int64, group kadm.OffsetResponses) {
-	committed, ok := group.Lookup(p.topic, p.number)
+func (c *client) startByGroup(p *partition, low, high int64, b bounds) {
+	committed, ok := b.group.Lookup(p.topic, p.number)
 	if !ok || committed.At < 0 {
 		// All records of a partition that was added after the group began are new.
 		if c.values.Text("start") == broker.StartNew && !c.started && int(p.number) < p.firstCount {
 			p.start = high
-		} else {
+		} else if p.start = b.first(p, low); p.start == low {
 			p.committed = low
 		}
 		return

@@ -73,8 +73,9 @@ type client struct {
 }
 
 func newClient(v catalog.Values, pattern *regexp.Regexp, records *recordDecoder) *client {
+	since, _ := startTime(v) // Make has checked it
 	return &client{
-		values: v, pattern: pattern, records: records, run: rand.Text(),
+		since: since, values: v, pattern: pattern, records: records, run: rand.Text(),
 		stored: map[string]position{}, rivals: map[string]int{}, partitions: map[string]map[int32]*partition{},
 	}
 }

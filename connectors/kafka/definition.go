@@ -32,6 +32,7 @@ func spoutDefinition() catalog.Definition {
 			{Name: "topics", Type: catalog.Texts, Required: true, Doc: "names of topics, or one pattern between slashes, such as `/orders-.*/`"},
 			{Name: "group", Type: catalog.Text, Doc: "the consumer group; the default is `TOPOLOGY-COMPONENT`. Other runs and programs must not use it at the same time: the log warns of that within about a minute"},
 			startOption(),
+			startTimeOption(),
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish at the offsets that were the latest at the start"},
 			broker.MetadataOption(fields, ". `timestamp` is in milliseconds since 1970. `headers` is an object with the last value of each name, and the log warns once if that hides another. `header_list` has all headers in their order, as objects of `key` and `value`. With `tombstone`, a message without a value is emitted with `tombstone` true and null in the fields of the value; without it, it is read as an empty message, or skipped with `format: protobuf`"),
 			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the values in the fields `headers` and `header_list`: `text`, or `bytes`, as for `format`"},
@@ -44,7 +45,8 @@ func spoutDefinition() catalog.Definition {
 		Make: func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 			pattern, err := topics(v)
 			records, ofRecords := newRecordDecoder(v)
-			err = errors.Join(err, ofRecords, checkConnection(v))
+			_, ofTime := startTime(v)
+			err = errors.Join(err, ofRecords, ofTime, checkConnection(v))
 			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return newClient(v, pattern, records) })
 			return made, errors.Join(err, wrong)
 		},
@@ -65,6 +67,7 @@ func boltDefinition() catalog.Definition {
 			{Name: "header_format", Type: catalog.Text, Default: asText, Choices: []string{asText, asBytes}, Doc: "format of the headers: `text` or `bytes`, as for `format`"},
 			{Name: "tombstone", Type: catalog.Text, Doc: "field that is true if the message is a tombstone: it has no value, and deletes its key from a compacted topic"},
 			{Name: "max_message_bytes", Type: catalog.Size, Least: leastBatchBytes, Doc: "maximum size of a message or batch, up to 100MB; without it, `max.message.bytes` of the topic, or 1,000,012 bytes if the user has no right to describe the topic's configuration"},
+			compressionOption(),
 			{Name: "transactions", Type: catalog.Truth, Default: false, Doc: "write all waiting tuples in one transaction, so that consumers with `read_committed` see all of them or none"},
 			{Name: "timeout", Type: catalog.Seconds, Default: 30, Doc: "time without a response from the cluster after which a tuple fails and is retried"},
 		}, keyOptions(), []catalog.Option{

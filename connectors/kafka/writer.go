@@ -78,7 +78,7 @@ func (w *writer) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	}
 	timeout, batch := w.values.Duration("timeout"), min(max(w.topic.batchBytes, leastBatchBytes), mostBatchBytes)
 	options = append(options, kgo.RecordDeliveryTimeout(timeout), kgo.ProduceRequestTimeout(timeout), kgo.ProducerBatchMaxBytes(int32(batch)),
-		kgo.ManualFlushing(), kgo.MaxBufferedRecords(math.MaxInt32)) // see produce
+		kgo.ProducerBatchCompression(codecs[w.values.Text("compression")]), kgo.ManualFlushing(), kgo.MaxBufferedRecords(math.MaxInt32)) // see produce
 	if w.name != "" {
 		options = append(options, kgo.TransactionalID(w.name), kgo.ConcurrentTransactionsBackoff(transactionBackoff))
 	} else {

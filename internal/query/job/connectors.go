@@ -29,7 +29,7 @@ var spelled = regexp.MustCompile(`^(true|false|\d+(\.\d+)?)$`)
 // aliases are Flink's names for options.
 var aliases = map[string]string{
 	"connector.type": "connector", "connector.path": "path", "format.type": "format", "value.format": "format", "csv.field-delimiter": "separator",
-	"properties.bootstrap.servers": "brokers", "properties.group.id": "group", "table-name": "table",
+	"properties.bootstrap.servers": "brokers", "properties.group.id": "group", "properties.compression.type": "compression", "table-name": "table",
 }
 
 func optionsOf(t *syntax.Table) options {

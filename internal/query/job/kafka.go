@@ -3,7 +3,9 @@ package job
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/planner"
@@ -17,6 +19,9 @@ const upsertKafka = "upsert-kafka"
 // keySuffix follows the ID of a query in that of the bolt that adds the keys of its messages.
 const keySuffix = ".key"
 
+// startupMillis is Flink's option with the time at which a table begins.
+const startupMillis = "scan.startup.timestamp-millis"
+
 // readKafka changes Flink's options into those of the spout kafka.
 func (o options) readKafka(t *syntax.Table) {
 	if topic := o.takeText("topic"); topic != "" {
@@ -24,12 +29,8 @@ func (o options) readKafka(t *syntax.Table) {
 	} else if pattern := o.takeText("topic-pattern"); pattern != "" {
 		o["topics"] = []string{"/" + pattern + "/"}
 	}
-	if mode := o.takeText("scan.startup.mode"); mode != "" {
-		start := map[string]string{"earliest-offset": "earliest", "group-offsets": "first", "latest-offset": "new"}[mode]
-		if o["start"] = start; start == "" {
-			syntax.Fail(t.Name.At, "the scan.startup.mode %s is not supported, but earliest-offset, group-offsets and latest-offset", mode)
-		}
-	}
+	o.readStartup(t)
+	delete(o, "compression") // for writing
 	if o.hasEnvelope() {
 		o.readWhole()
 	}
@@ -43,6 +44,27 @@ func (o options) readKafka(t *syntax.Table) {
 	}
 	if o["format"] == nil {
 		o["format"] = "json"
+	}
+}
+
+// readStartup changes Flink's scan.startup options. Its mode timestamp ignores the group's offsets, as earliest-offset does.
+func (o options) readStartup(t *syntax.Table) {
+	mode, millis := o.takeText("scan.startup.mode"), o.takeText(startupMillis)
+	if mode == "timestamp" {
+		n, err := strconv.ParseInt(millis, 10, 64)
+		if err != nil {
+			syntax.Fail(t.Name.At, "the scan.startup.mode timestamp needs %s, with milliseconds since 1970", startupMillis)
+		}
+		o["start_time"] = time.UnixMilli(n).UTC().Format(time.RFC3339Nano)
+	} else if millis != "" {
+		syntax.Fail(t.Name.At, "%s needs 'scan.startup.mode' = 'timestamp'", startupMillis)
+	}
+	if mode == "" {
+		return
+	}
+	start := map[string]string{"earliest-offset": "earliest", "timestamp": "earliest", "group-offsets": "first", "latest-offset": "new"}[mode]
+	if o["start"] = start; start == "" {
+		syntax.Fail(t.Name.At, "the scan.startup.mode %s is not supported, but earliest-offset, group-offsets, latest-offset and timestamp", mode)
 	}
 }
 
@@ -99,7 +121,7 @@ func (c *compiler) changesOf(t *planner.Table, spout string, fields []string, js
 
 // writeKafka changes Flink's options into those of the bolt kafka. It returns the component with the messages for the result of query.
 func (c *compiler) writeKafka(t *syntax.Table, o options, p *planner.Plan, query string, upserts bool) string {
-	for _, name := range []string{"scan.startup.mode", "scan.bounded.mode", "group"} { // for reading
+	for _, name := range []string{"scan.startup.mode", startupMillis, "start_time", "scan.bounded.mode", "group"} { // for reading
 		delete(o, name)
 	}
 	var key []string
