@@ -29,9 +29,10 @@ const (
 	Results    // the answer to the next rows of the block Message.TupleID: Params has its key "rows", Tuple and Arity its key "block"
 	Projection // which fields a bolt with blocks reads, in Message.Params
 	Steps      // the figures of the steps of a flow, in Message.Params
+	Started    // a bolt is initialized
 )
 
-var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile", "migrated", "results", "projection", "steps"}
+var commandNames = [...]string{"unknown", "pid", "emit", "ack", "fail", "log", "error", "metrics", "sync", "finished", "background", "end", "get", "put", "position", "timer", "profile", "migrated", "results", "projection", "steps", "started"}
 
 // String returns the command as it is written on the wire, or "pid" and "unknown".
 func (c Command) String() string {

@@ -218,6 +218,8 @@ func (d *decoder) fill(m *Message) {
 		m.Counts = string(p[keyType].text) == `"count"`
 	case "finished":
 		m.Command = Finished
+	case "started":
+		m.Command = Started
 	case "background":
 		m.Command = Background
 		m.Idle = string(p[keyIdle].text) == "true"

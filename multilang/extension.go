@@ -32,6 +32,7 @@ const (
 	FeatureBlock    = "block"    // a bolt that only computes results gets the values of many tuples in one list, and answers them in order
 	FeatureIntegers = "integers" // the blocks of a function of SQL may have integers in binary, both ways
 	FeatureSteps    = "steps"    // the bolt of a flow reports the rows between its steps
+	FeatureStarted  = "started"  // a bolt says that it is initialized before it handles a tuple
 )
 
 // The features by which a library declares what it knows of a component. They add no message.

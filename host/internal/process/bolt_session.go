@@ -417,7 +417,7 @@ func (s *boltSession) appendFlush(dst []byte) []byte {
 }
 
 func (s *boltSession) handle(m *multilang.Message) {
-	s.spoke = s.spoke || m.Command != multilang.Sync
+	s.spoke = s.spoke || m.Command != multilang.Sync && m.Command != multilang.Started
 	if m.Command == multilang.Error && m.TupleIDOK {
 		s.handleError(m)
 		return
@@ -431,6 +431,8 @@ func (s *boltSession) handle(m *multilang.Message) {
 	case multilang.Ack, multilang.Fail:
 		s.NoteInitialized()
 		s.answer(m)
+	case multilang.Started:
+		s.NoteInitialized()
 	case multilang.Results, multilang.Projection:
 		s.handleBlockMessage(m)
 	case multilang.Get:

@@ -159,7 +159,7 @@ func (c *Child) spec() (child.Spec, error) {
 		greeting.Extension = greeting.Extension.With(feature)
 	}
 	if c.Component.Kind == gstorm.BoltKind {
-		greeting.Extension = greeting.Extension.With(multilang.FeatureColumns)
+		greeting.Extension = greeting.Extension.With(multilang.FeatureColumns).With(multilang.FeatureStarted)
 	}
 	if c.Memory.Table != nil {
 		greeting.Extension = greeting.Extension.With(multilang.FeatureEvict).With(multilang.FeatureRecords)

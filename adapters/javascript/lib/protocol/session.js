@@ -33,7 +33,7 @@ const { Outbox } = require('./outbox');
 /** @typedef {{ calls: ((receiver: Receiver) => void)[] } & Receiver} Recorder */
 
 const EXTENSION = 'gstorm';
-const FEATURES = ['finished', 'busy', 'error_at', 'batch', 'level', 'end', 'profile', 'steps'];
+const FEATURES = ['finished', 'busy', 'error_at', 'batch', 'level', 'end', 'profile', 'steps', 'started'];
 const HEARTBEAT_MS = 1000;
 const STEPS_MS = 500;
 const SILENCE_SECS = 30; // after which Storm takes a component for hung, if its configuration says nothing
@@ -175,6 +175,9 @@ class Session {
   initialized() {
     this.#isInitialized = true;
     if (this.isClassic) this.#patienceMs = (this.callLimit * 1000) / 2;
+    if (!this.takes('started')) return;
+    this.send({ command: 'started' });
+    this.#outbox.flush();
   }
 
   /** How many seconds one call of a handler may take; Infinity if there is no limit. */

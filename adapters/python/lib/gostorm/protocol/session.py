@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from gostorm.tuple import Tuple
 
 EXTENSION = "gstorm"
-FEATURES = ("finished", "busy", "error_at", "batch", "level", "end", "profile", "steps")
+FEATURES = ("finished", "busy", "error_at", "batch", "level", "end", "profile", "steps", "started")
 PARENT_GRACE_SECS = 2
 FAST_HANDLERS, FAST_SECS = 8, 0.0002  # see Session.read_clock
 END_SECS = 30  # used if the host sends no message timeout
@@ -157,6 +157,9 @@ class Session:
         if self.is_classic():
             limit = self.config.get(TIMEOUT_CONFIG) or self.config.get("supervisor.worker.timeout.secs")
             self._patience = (limit or SILENCE_SECS) / 2
+        if self.has("started"):
+            self.send_text('{"command":"started"}')
+            self.outbox.flush()
 
     def call_limit(self) -> float | None:
         """Returns how many seconds one call of a handler may take; None if there is no limit."""

@@ -15,7 +15,7 @@ module Gstorm
   # (Storm) it speaks the classic protocol.
   class Session
     EXTENSION = "gstorm"
-    FEATURES = %w[finished busy error_at batch columns level end profile steps].freeze
+    FEATURES = %w[finished busy error_at batch columns level end profile steps started].freeze
     PARENT_GRACE_SECS = 2
     TIME_LIMIT_CONFIG = "topology.subprocess.timeout.secs"
     SILENCE_SECS = 30 # after which Storm takes a component for hung, if its configuration says nothing
@@ -121,6 +121,10 @@ module Gstorm
       @busy_since = clock # the time of the initialization is not that of a handler
       @initialized = true
       @patience = time_limit&.fdiv(2) if classic?
+      return unless feature?("started")
+
+      send_text('{"command":"started"}')
+      flush
     end
 
     # The seconds after which the host takes a handler for hung; nil: never.
