@@ -83,7 +83,8 @@ func TestRabbitMQ(t *testing.T) {
 				return connectortest.NewSpout(t, spoutDefinition(), map[string]any{"url": at(proxy.Address), "queue": t.Name()})
 			},
 			Want: connectortest.Default([]any{"a"}, []any{"b"}, []any{"c"}, []any{"d"}), Endless: true, Resumes: true,
-			Break: func(*testing.T) func() { return proxy.Cut() },
+			Break:  func(*testing.T) func() { return proxy.Cut() },
+			Freeze: proxy.Freeze,
 		})
 	})
 	t.Run("sink by the kit", func(t *testing.T) {
@@ -117,6 +118,7 @@ func TestRabbitMQ(t *testing.T) {
 					return texts
 				},
 				Break:    func() func() { return proxy.Cut() },
+				Freeze:   proxy.Freeze,
 				CutAfter: proxy.CutAfter,
 			}
 		})

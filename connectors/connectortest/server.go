@@ -155,11 +155,12 @@ type Proxy struct {
 	Address string
 	target  string
 
-	mu    sync.Mutex // guards all below
-	cut   bool
-	conns map[net.Conn]bool
-	left  int // how many pieces may still pass; less than 0: all
-	then  func()
+	mu     sync.Mutex // guards all below
+	cut    bool
+	frozen bool
+	conns  map[net.Conn]bool // false: it is silent
+	left   int               // how many pieces may still pass; less than 0: all
+	then   func()
 }
 
 // NewProxy returns a proxy for the server at an address. It ends with the test.
@@ -199,18 +200,27 @@ func (p *Proxy) pass(conn net.Conn) {
 		return
 	}
 	defer p.remove(conn, server)
-	done := make(chan struct{}, 2)
-	go func() { p.copy(server, conn); done <- struct{}{} }()
-	go func() { p.copy(conn, server); done <- struct{}{} }()
-	<-done
+	var answering sync.WaitGroup
+	answering.Go(func() {
+		if p.copy(conn, server); !p.isSilent(conn) { // the client of a frozen server does not learn of its end
+			_ = conn.Close()
+		}
+	})
+	p.copy(server, conn)
 	_, _ = conn.Close(), server.Close()
-	<-done
+	answering.Wait()
 }
 
-func (p *Proxy) copy(to io.Writer, from io.Reader) {
+func (p *Proxy) copy(to io.Writer, from net.Conn) {
 	piece := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(piece)
+		if p.isSilent(from) {
+			if err != nil {
+				return
+			}
+			continue
+		}
 		if n > 0 && !p.pieces() {
 			return
 		}
@@ -240,7 +250,7 @@ func (p *Proxy) add(conns ...net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range conns {
-		p.conns[c] = true
+		p.conns[c] = !p.frozen
 	}
 	return !p.cut
 }
@@ -259,6 +269,27 @@ func (p *Proxy) Cut() (mend func()) {
 	defer p.mu.Unlock()
 	p.end()
 	return p.mend
+}
+
+// Freeze drops all data without closing a connection. After thaw, only new connections work, as after a failover that sends no reset.
+func (p *Proxy) Freeze() (thaw func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.frozen = true
+	for c := range p.conns {
+		p.conns[c] = false
+	}
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.frozen = false
+	}
+}
+
+func (p *Proxy) isSilent(c net.Conn) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.conns[c]
 }
 
 // end ends all connections. The caller holds the lock.

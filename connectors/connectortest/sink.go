@@ -28,6 +28,8 @@ type Target struct {
 	Break func() (mend func())
 	// CutAfter calls then after some steps of a sink, and ends its connections; nil: this is not tested. mend takes that back. A Proxy has it.
 	CutAfter func(steps int, then func()) (mend func())
+	// Freeze makes the destination silent until thaw is called; nil: this is not tested. A Proxy has it.
+	Freeze func() (thaw func())
 }
 
 // Sink tests a bolt that writes to a destination: acked tuples have arrived and stay there, failed ones are written
@@ -43,6 +45,7 @@ func Sink(t *testing.T, open func(t *testing.T) Target) {
 		"another one goes on after it died":        (*sinkTest).death,
 		"what comes again arrives again at most":   (*sinkTest).replay,
 		"what fails with its place is not lost":    (*sinkTest).broken,
+		"it notices a server that is frozen":       (*sinkTest).frozen,
 		"two tasks do not disturb each other":      (*sinkTest).tasks,
 		"awkward texts arrive as they are":         (*sinkTest).awkward,
 		"ticks are nothing to write":               (*sinkTest).ticks,
@@ -89,6 +92,12 @@ func tuples(texts []string) []*gstorm.Tuple {
 // give sends tuples to a sink, as a batch if asBatch is set and the sink supports it, otherwise one at a time. It
 // returns which of them were acked.
 func (s *sinkTest) give(b gstorm.Bolt, asBatch bool, texts ...string) []bool {
+	s.Helper()
+	return s.giveWithin(patience, b, asBatch, texts...)
+}
+
+// giveWithin is give with a time limit for tuples that are answered later.
+func (s *sinkTest) giveWithin(patience time.Duration, b gstorm.Bolt, asBatch bool, texts ...string) []bool {
 	s.Helper()
 	acked := make([]bool, len(texts))
 	var r Recorder

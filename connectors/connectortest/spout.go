@@ -31,6 +31,8 @@ type SpoutKit struct {
 	Alone bool
 	// Break makes the server of the messages unreachable until mend is called; nil: this is not tested.
 	Break func(t *testing.T) (mend func())
+	// Freeze makes that server silent until thaw is called; nil: this is not tested. A Proxy has it. The spout must be Endless.
+	Freeze func() (thaw func())
 	// Idle is called whenever the spout has emitted nothing; nil: it yields to other goroutines. It may sleep in a
 	// bubble of testing/synctest.
 	Idle func()
@@ -62,6 +64,9 @@ func Spout(t *testing.T, k SpoutKit) {
 		if _, ok := k.New(t).(gstorm.Positioned); ok {
 			t.Run("positions outlast a server that is gone", k.brokenOnce)
 		}
+	}
+	if k.Freeze != nil {
+		t.Run("it notices a server that is frozen", k.frozen)
 	}
 	t.Run("it does not outlast its context", k.cancelled)
 }

@@ -129,7 +129,7 @@ func sinkByTheKit(t *testing.T, proxy *connectortest.Proxy, client *kgo.Client, 
 				target := connectortest.Target{
 					New:      func() gstorm.Bolt { return connectortest.NewBolt(t, boltDefinition(), options) },
 					Read:     func() []string { return read(t, proxy.Address, topic) },
-					CutAfter: proxy.CutAfter,
+					CutAfter: proxy.CutAfter, Freeze: proxy.Freeze,
 				}
 				if breakTopic != nil {
 					target.Break = func() func() { return breakTopic(topic) }

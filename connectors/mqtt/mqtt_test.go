@@ -82,7 +82,8 @@ func TestSpoutByTheKit(t *testing.T) {
 			return connectortest.NewSpout(t, spoutDefinition(), options)
 		},
 		Want: connectortest.Default([]any{"a"}, []any{"b"}, []any{"c"}, []any{"d"}), Endless: true, Resumes: true,
-		Break: func(*testing.T) func() { return proxy.Cut() },
+		Break:  func(*testing.T) func() { return proxy.Cut() },
+		Freeze: proxy.Freeze,
 	})
 }
 
@@ -121,6 +122,7 @@ func TestSinkByTheKit(t *testing.T) {
 				return append([]string(nil), texts...)
 			},
 			Break:    func() func() { return proxy.Cut() },
+			Freeze:   proxy.Freeze,
 			CutAfter: proxy.CutAfter,
 		}
 	})

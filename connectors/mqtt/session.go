@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"slices"
 	"sync/atomic"
@@ -30,14 +31,16 @@ const (
 type session struct {
 	connection
 	id      string
+	log     *slog.Logger
 	filters []string        // those that it must keep
 	swept   map[string]bool // filters that were removed; only Connect and Receive use it
 	open    atomic.Int64    // messages that have arrived and are not acked
 	active  atomic.Int64    // counts arrivals, acks and connections
 	discard atomic.Bool     // the broker deletes the session when it disconnects
 
-	up        time.Time // of the last connection; only the library's goroutine uses it
+	up        time.Time // of the last connection; only the library's goroutine uses these
 	takeovers int
+	isLost    bool // the connection was dropped, and there is no new one yet
 }
 
 // connect waits for a connection. The library calls up after each one, which must not block for long, and take with each message.
@@ -57,8 +60,17 @@ func (s *session) connect(ctx context.Context, up func(*autopaho.ConnectionManag
 			failed(err)
 		}
 		c.OnConnectionUp = func(m *autopaho.ConnectionManager, answer *paho.Connack) {
+			if s.isLost {
+				s.log.Info("the connection to the broker works again", slog.String("client", s.id))
+			}
+			s.isLost = false
 			s.active.Add(1)
 			up(m, answer)
+		}
+		c.OnConnectionDown = func() bool {
+			s.isLost = true
+			s.log.Warn("the connection to the broker is lost, gstorm tries again", slog.String("client", s.id))
+			return true
 		}
 		c.DisconnectPacketBuilder = func() *paho.Disconnect {
 			if s.discard.Load() {

@@ -55,7 +55,7 @@ type subscription struct {
 
 // session returns the session of a task, which is not connected yet.
 func (s *subscription) session(task int) *session {
-	return &session{connection: connection{values: s.values}, id: fmt.Sprintf("%s-%d", broker.Group(s.values, s.task), task)}
+	return &session{connection: connection{values: s.values}, log: s.task.Logger, id: fmt.Sprintf("%s-%d", broker.Group(s.values, s.task), task)}
 }
 
 // Connect implements broker.Client.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/liveness"
 )
 
 const (
@@ -80,8 +81,36 @@ type conn struct {
 	host   string
 }
 
-// connect opens a connection as the options url and tls say.
+// connect opens a connection as the options url and tls say. Its calls fail with liveness.ErrSilent instead of waiting for ever.
 func connect(ctx context.Context, v catalog.Values) (*conn, error) {
+	var watched *liveness.Conn
+	c, err := connectThrough(ctx, v, func(plain net.Conn) net.Conn {
+		watched = liveness.Watch(plain, func(ctx context.Context, id uint32) bool { return isWorking(ctx, v, id) })
+		return watched
+	})
+	if err == nil {
+		watched.SetSession(c.GetConnectionID())
+	}
+	return c, err
+}
+
+// workingQuery finds the session with an ID if it is busy, and not waiting for its client. A proxy may hide that ID, so any statement of the
+// same user that has been running for about as long counts too.
+const workingQuery = `SELECT 1 FROM information_schema.processlist WHERE command <> 'Sleep' AND coalesce(state, '') NOT IN ('Sending to client', 'Writing to net')
+	AND (id = %d OR user = substring_index(user(), '@', 1) AND command = 'Query' AND time >= 10)`
+
+// isWorking is the liveness.Probe for the session with an ID.
+func isWorking(ctx context.Context, v catalog.Values, id uint32) (found bool) {
+	c, err := connectThrough(ctx, v, func(plain net.Conn) net.Conn { return plain })
+	if err == nil {
+		defer c.quit()
+		err = c.each(ctx, fmt.Sprintf(workingQuery, id), func([][]byte) { found = true })
+	}
+	return found || errors.As(err, new(*serverError))
+}
+
+// connectThrough opens a connection on what wrap makes of its socket.
+func connectThrough(ctx context.Context, v catalog.Values, wrap func(net.Conn) net.Conn) (*conn, error) {
 	a, err := parseURL(v.Text("url"))
 	if err != nil {
 		return nil, broker.Permanent(err)
@@ -92,10 +121,11 @@ func connect(ctx context.Context, v catalog.Values) (*conn, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, silence)
 	defer cancel()
-	c := &conn{host: a.host, socket: &socket{}}
-	if c.socket.Conn, err = new(net.Dialer).DialContext(ctx, "tcp", a.host); err != nil {
+	plain, err := new(net.Dialer).DialContext(ctx, "tcp", a.host)
+	if err != nil {
 		return nil, err
 	}
+	c := &conn{host: a.host, socket: &socket{Conn: wrap(plain)}}
 	defer context.AfterFunc(ctx, c.close)()
 	dialed := func(context.Context, string, string) (net.Conn, error) { return c.socket, nil }
 	c.Conn, err = client.ConnectWithDialer(ctx, "tcp", a.host, a.user, a.password, a.database, dialed, func(c *client.Conn) error {

@@ -115,6 +115,7 @@ func TestMySQL(t *testing.T) {
 		{"what the binlog lacks is a gap", testUnreadable},
 		{"two runs have one group", testSameGroup},
 		{"mistakes are named", testMistakes},
+		{"a slow statement is not taken for a dead connection", testSlowStatement},
 		{"few rights suffice", testRights},
 		{"a writer dies with its machine", goesOn},
 		{"the binlog is purged", testPurged},
@@ -133,6 +134,7 @@ func testSinkKit(t *testing.T, s *server) {
 			Read:     func() []string { return s.texts(t, name(t)) },
 			Refuses:  func(text string) bool { return text == "\x00" },
 			Break:    func() func() { return proxy.Cut() },
+			Freeze:   proxy.Freeze,
 			CutAfter: proxy.CutAfter,
 		}
 	})
@@ -154,7 +156,8 @@ func spoutKit(t *testing.T, s *server, begin string, fill func(t *testing.T, spo
 			return spout()
 		},
 		Want: connectortest.Default(want...), Endless: true, Resumes: true, Alone: true,
-		Break: func(*testing.T) func() { return proxy.Cut() },
+		Break:  func(*testing.T) func() { return proxy.Cut() },
+		Freeze: proxy.Freeze,
 	})
 }
 

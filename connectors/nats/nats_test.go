@@ -65,7 +65,8 @@ func TestSpoutByTheKit(t *testing.T) {
 		},
 		Want:    connectortest.Default([]any{"a", int64(1)}, []any{"b", int64(2)}, []any{"c", int64(3)}, []any{"d", int64(4)}),
 		Endless: true, Resumes: true,
-		Break: func(*testing.T) func() { return proxy.Cut() },
+		Break:  func(*testing.T) func() { return proxy.Cut() },
+		Freeze: proxy.Freeze,
 	})
 }
 
@@ -80,6 +81,7 @@ func TestSinkByTheKit(t *testing.T) {
 			},
 			Read:     func() []string { return read(t, js) },
 			Break:    func() func() { return proxy.Cut() },
+			Freeze:   proxy.Freeze,
 			CutAfter: proxy.CutAfter,
 		}
 	})

@@ -95,9 +95,10 @@ type changes struct {
 
 	socket streamSocket
 
-	streaming sync.Mutex     // guards the two below. Receive holds it, and Settle while Receive is not called
-	conn      *pgconn.PgConn // nil: the changes are not streamed yet
-	told      time.Time
+	streaming  sync.Mutex     // guards all below. Receive holds it, and Settle while Receive is not called
+	conn       *pgconn.PgConn // nil: the changes are not streamed yet
+	told       time.Time
+	unanswered int // status updates since the last message of the server
 }
 
 // Connect implements broker.Client.

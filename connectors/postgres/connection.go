@@ -21,10 +21,11 @@ func connect(ctx context.Context, url string, parameters ...string) (*pgconn.PgC
 	}
 	config.RuntimeParams["application_name"] = "gstorm"
 	config.RuntimeParams["client_encoding"] = "UTF8" // the default is the database's own
+	plain := config.Copy()
 	for pair := range slices.Chunk(parameters, 2) {
 		config.RuntimeParams[pair[0]] = pair[1]
 	}
-	conn, err := pgconn.ConnectConfig(ctx, config)
+	conn, err := connectWatched(ctx, config, plain)
 	if err != nil {
 		return nil, explain(err)
 	}
@@ -79,6 +80,9 @@ func quoteAll(columns ...string) string { return broker.Quote(", ", columns...) 
 // explain marks an error of the server if waiting does not mend it: a wrong password, a missing database, table, column or right. The
 // letters are classes of PostgreSQL's error codes.
 func explain(err error) error {
+	if errors.Is(err, pgconn.ErrConnClosed) { // the library hides the cause, which may be liveness.ErrSilent
+		return fmt.Errorf("postgresql: the connection was lost, or the server has stopped answering on it: %w", err)
+	}
 	var answer *pgconn.PgError
 	if !errors.As(err, &answer) {
 		return err

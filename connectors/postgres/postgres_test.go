@@ -65,7 +65,8 @@ func TestPostgres(t *testing.T) {
 				return connectortest.NewSpout(t, spoutDefinition(), map[string]any{"url": at(proxy.Address), "table": t.Name(), "fields": []string{"text"}, "group": t.Name(), "every": 0.1})
 			},
 			Want: connectortest.Default([]any{"a"}, []any{"b"}, []any{"c"}, []any{"d"}), Endless: true, Resumes: true, Alone: true,
-			Break: func(*testing.T) func() { return proxy.Cut() },
+			Break:  func(*testing.T) func() { return proxy.Cut() },
+			Freeze: proxy.Freeze,
 		})
 	})
 	t.Run("sink by the kit", func(t *testing.T) {
@@ -83,6 +84,7 @@ func TestPostgres(t *testing.T) {
 				},
 				Refuses:  func(text string) bool { return strings.Contains(text, "\x00") },
 				Break:    func() func() { return proxy.Cut() },
+				Freeze:   proxy.Freeze,
 				CutAfter: proxy.CutAfter,
 			}
 		})
@@ -105,7 +107,8 @@ func TestPostgres(t *testing.T) {
 			},
 			Want:    connectortest.Default([]any{json.Number("1"), `a"b`, "insert"}, []any{json.Number("2"), nil, "insert"}, []any{json.Number("2"), "c", "update"}, []any{json.Number("1"), nil, "delete"}),
 			Endless: true, Alone: true,
-			Break: func(*testing.T) func() { return proxy.Cut() },
+			Break:  func(*testing.T) func() { return proxy.Cut() },
+			Freeze: proxy.Freeze,
 		})
 	})
 	t.Run("a writer dies with its machine", goesOn)

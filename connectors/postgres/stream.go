@@ -70,6 +70,7 @@ func (c *changes) readLog(ctx context.Context) (messages []broker.Message, err e
 		case err != nil:
 			return messages, err
 		}
+		c.unanswered = 0
 		switch m := received.(type) {
 		case *pgproto3.ErrorResponse:
 			return messages, c.explainStream(ctx, pgconn.ErrorResponseToPgError(m))
@@ -146,13 +147,18 @@ func (c *changes) read(ctx context.Context, data []byte) (ended bool, messages [
 	return false, messages, err
 }
 
+// quietUpdates is after how many status updates without a message the server is asked for a reply. Otherwise an idle one would be taken
+// for dead: see package liveness.
+const quietUpdates = 3
+
 // confirmAtTimes tells the server up to where it can forget its log, if that is due.
 func (c *changes) confirmAtTimes(ctx context.Context) error {
 	if c.conn == nil || c.conn.IsClosed() || time.Since(c.told) < confirmEvery {
 		return nil
 	}
 	c.told = time.Now()
-	var update pglogrepl.StandbyStatusUpdate
+	c.unanswered++
+	update := pglogrepl.StandbyStatusUpdate{ReplyRequested: c.unanswered > quietUpdates}
 	if !c.unproven {
 		update.WALWritePosition = c.progress.done()
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -44,14 +45,19 @@ func (c *channel) Receive(ctx context.Context) ([]broker.Message, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	switch received := (redis.PubSubConn{Conn: c.reader}).ReceiveContext(ctx).(type) {
+	subscription := redis.PubSubConn{Conn: c.reader}
+	ping := time.AfterFunc(answerLimit, func() { _ = subscription.Ping("") }) // a quiet channel looks like a dead connection
+	defer ping.Stop()
+	limited, cancel := context.WithTimeout(ctx, 2*answerLimit)
+	defer cancel()
+	switch received := subscription.ReceiveContext(limited).(type) {
 	case error:
 		return nil, explain(received)
 	case redis.Message:
 		c.received++
 		return []broker.Message{{Data: received.Data, Place: published{received.Channel, c.received}}}, nil
 	}
-	return nil, nil // the answer to the subscription
+	return nil, nil // the answer to the subscription, or to a ping
 }
 
 // Settle implements broker.Client. Redis does not want to know.

@@ -76,7 +76,9 @@ func (c *connection) refuseCluster(ctx context.Context) error {
 var errCluster = errors.New("the server is a node of a Redis Cluster, which is not supported: set the option url to a standalone server")
 
 func (c *connection) dial(ctx context.Context) (redis.Conn, error) {
-	conn, err := redis.DialURLContext(ctx, c.values.Text("url"), redis.DialConnectTimeout(answerLimit))
+	limited, cancel := context.WithTimeout(ctx, answerLimit) // also for the login
+	defer cancel()
+	conn, err := redis.DialURLContext(limited, c.values.Text("url"))
 	if err != nil {
 		return nil, explain(err)
 	}

@@ -106,10 +106,15 @@ func (l *list) Receive(ctx context.Context) ([]broker.Message, error) {
 	return messages, nil
 }
 
-// take waits for an element, and takes it with those behind it. After an error, Connect finds what was taken.
+// take waits a while for an element, and takes it with those behind it. After an error, Connect finds what was taken.
 func (l *list) take(ctx context.Context) ([]string, error) {
 	key, own, side := l.values.Text("list"), l.own(l.task.Index), strings.ToUpper(l.values.Text("side"))
-	first, err := redis.String(redis.DoContext(l.reader, ctx, "BLMOVE", key, own, side, "RIGHT", 0))
+	ctx, cancel := context.WithTimeout(ctx, wait+answerLimit)
+	defer cancel()
+	first, err := redis.String(redis.DoContext(l.reader, ctx, "BLMOVE", key, own, side, "RIGHT", wait.Seconds()))
+	if errors.Is(err, redis.ErrNil) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}

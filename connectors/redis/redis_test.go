@@ -61,7 +61,8 @@ func TestSpoutsByTheKit(t *testing.T) {
 					return connectortest.NewSpout(t, spoutDefinition(), options)
 				},
 				Want: connectortest.Default([]any{"a"}, []any{"b"}, []any{"c"}, []any{"d"}), Endless: true, Resumes: true,
-				Break: func(*testing.T) func() { return proxy.Cut() },
+				Break:  func(*testing.T) func() { return proxy.Cut() },
+				Freeze: proxy.Freeze,
 			})
 		})
 	}
@@ -83,6 +84,7 @@ func TestSinkByTheKit(t *testing.T) {
 				return all
 			},
 			Break:    func() func() { return proxy.Cut() },
+			Freeze:   proxy.Freeze,
 			CutAfter: proxy.CutAfter,
 		}
 	})

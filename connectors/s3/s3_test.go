@@ -108,6 +108,7 @@ func TestSinkByTheKit(t *testing.T) {
 				return texts
 			},
 			Break:    func() func() { return proxy.Cut() },
+			Freeze:   proxy.Freeze,
 			CutAfter: proxy.CutAfter,
 		}
 	})

@@ -110,7 +110,7 @@ func TestBatchesByTheKit(t *testing.T) {
 			New: func() gstorm.Bolt {
 				return connectortest.NewBolt(t, batchDefinition(), map[string]any{"url": "http://" + proxy.Address, "wrap": "events", "item_error": "results.*.error"})
 			},
-			Read: c.read, Refuses: invalidText, Break: proxy.Cut, CutAfter: proxy.CutAfter,
+			Read: c.read, Refuses: invalidText, Break: proxy.Cut, Freeze: proxy.Freeze, CutAfter: proxy.CutAfter,
 		}
 	})
 }

@@ -144,7 +144,7 @@ func TestOpenSearch(t *testing.T) {
 			index, proxy := create(t), connectortest.NewProxy(t, s.Address)
 			return connectortest.Target{
 				New:  func() gstorm.Bolt { return bolt(t, proxy.Address, map[string]any{"index": index}) },
-				Read: func() []string { return read(t, index) }, Refuses: invalidText, Break: proxy.Cut, CutAfter: proxy.CutAfter,
+				Read: func() []string { return read(t, index) }, Refuses: invalidText, Break: proxy.Cut, Freeze: proxy.Freeze, CutAfter: proxy.CutAfter,
 			}
 		})
 	})
@@ -274,7 +274,7 @@ func TestClickHouse(t *testing.T) {
 					New: func() gstorm.Bolt {
 						return connectortest.NewBolt(t, clickHouseDefinition(), map[string]any{"url": "http://" + proxy.Address, "table": table})
 					},
-					Read: func() []string { return valuesOf(t, server, table+" ORDER BY _block_number, _block_offset") }, Refuses: invalidText, Break: proxy.Cut, CutAfter: proxy.CutAfter,
+					Read: func() []string { return valuesOf(t, server, table+" ORDER BY _block_number, _block_offset") }, Refuses: invalidText, Break: proxy.Cut, Freeze: proxy.Freeze, CutAfter: proxy.CutAfter,
 				}
 			})
 		})

@@ -1,0 +1,89 @@
+package connectortest
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// noticeLimit is how long a source or sink may wait in silence for a server that is frozen.
+const noticeLimit = time.Minute
+
+// frozen stops all answers of the server without a reset, and lets only new connections work afterwards, as a failover does.
+func (k *SpoutKit) frozen(t *testing.T) {
+	skipIfShort(t)
+	var log buffer
+	d, task := &drive{T: t, kit: k, spout: k.New(t)}, Task(t, 0, 1)
+	task.Logger = slog.New(slog.NewMultiHandler(task.Logger.Handler(), slog.NewTextHandler(&log, nil)))
+	openAs(t, d.spout, task)
+	d.activate(true)
+	missing := map[string]bool{}
+	for _, e := range k.Want {
+		missing[fmt.Sprint(e.Stream, e.Values)] = true
+	}
+	handle := func(messages []Emission) {
+		for _, e := range messages {
+			delete(missing, fmt.Sprint(e.Stream, e.Values))
+		}
+		d.answer(true, messages...)
+	}
+	await := func(failure string, isDone func() bool) {
+		for began := time.Now(); !isDone(); handle(d.next(d.Context())) {
+			if time.Since(began) > noticeLimit {
+				t.Fatalf("%s within %v", failure, noticeLimit)
+			}
+		}
+	}
+	first := d.take(1)
+	thaw := k.Freeze()
+	defer thaw()
+	handle(first)
+	await("the spout has not warned of the frozen server", func() bool { return strings.Contains(log.String(), "level=WARN") })
+	connected := func() bool { return task.Metrics.(*Metrics).Value("connected") == true }
+	hasDisconnected := !connected() // otherwise its library reconnects by itself
+	thaw()
+	await("the spout has not reconnected", func() bool {
+		_, sinceWarning, _ := strings.Cut(log.String(), "level=WARN")
+		return hasDisconnected && connected() || strings.Contains(sinceWarning, "works again")
+	})
+	for len(missing) > 0 {
+		handle(d.take(1))
+	}
+	Close(t, d.spout)
+}
+
+// frozen is the same for a sink, whose failures the host logs.
+func (s *sinkTest) frozen() {
+	if s.target.Freeze == nil {
+		s.Skip("the place can't be frozen")
+	}
+	skipIfShort(s.T)
+	b := s.begin(0, 1)
+	s.mustGive(b, true, "before")
+	thaw := s.target.Freeze()
+	defer thaw()
+	began := time.Now()
+	if acked := s.giveWithin(noticeLimit, b, true, "during"); acked[0] || time.Since(began) > noticeLimit {
+		s.Fatalf("a tuple for the frozen server was answered after %v; acked: %v", time.Since(began), acked[0])
+	}
+	thaw()
+	for began = time.Now(); !s.giveWithin(noticeLimit, b, true, "during")[0]; {
+		if time.Since(began) > noticeLimit {
+			s.Fatal("the tuple is not acked although the server is back")
+		}
+	}
+	Close(s.T, b)
+	if got := slices.Compact(s.target.Read()); !slices.Equal(got, []string{"before", "during"}) {
+		s.Errorf("%q has arrived", got)
+	}
+}
+
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("it waits for a time limit")
+	}
+}
