@@ -39,3 +39,19 @@ func (r *Results) nextInteger() int64 {
 	r.integers = r.integers[integerSize:]
 	return int64(n)
 }
+
+// shortInteger returns the first element of the rest of a valid JSON array, and its size. That is 0 unless the element is an integer
+// of at most eight digits without a sign, as a packed.AnswerViewer takes it.
+func shortInteger(elements []byte) (n int64, size int) {
+	const mostDigits = 8
+	for size, c := range elements[:min(len(elements), mostDigits+1)] {
+		switch {
+		case c == ',' || c == ']':
+			return n, size
+		case c < '0' || c > '9':
+			return 0, 0
+		}
+		n = 10*n + int64(c-'0')
+	}
+	return 0, 0
+}

@@ -92,6 +92,13 @@ func (r *Results) Pack(to *packed.Block, last []byte) bool {
 		}
 		return last != nil
 	}
+	if isAnswer := last != nil && len(r.given) == 1; isAnswer {
+		if n, size := shortInteger(r.text[1:]); size > 0 {
+			to.AddAnswer(n, last)
+			r.text = r.text[1+size:]
+			return true
+		}
+	}
 	rest, ok := to.AddScalars(r.text, r.given, last)
 	if ok {
 		r.text = rest

@@ -564,7 +564,7 @@ func (q *query) exported(row value.Row, more ...any) []any {
 	if q.stage.Call != nil {
 		q.values = q.exporter.Append(q.values[:0], row[:planner.CallArguments+len(q.stage.Arguments)])
 		if q.call.needsFormat1() {
-			q.values[planner.CallRow] = callrow.ToFormat1(q.values[planner.CallRow].(string))
+			q.values[planner.CallRow] = q.stage.InFormat1(q.values[planner.CallRow].(string))
 		}
 		if q.fromSnapshot {
 			q.values[planner.CallRow] = fmt.Sprint(callrow.SnapshotMark, q.values[planner.CallRow])

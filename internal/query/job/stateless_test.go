@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 	"github.com/gstorm/gstorm/internal/value/packed"
@@ -151,5 +152,19 @@ func TestCallsHaveFormat1WhileAPeerNeedsIt(t *testing.T) {
 				t.Fatalf("current peers: %t, but a call has the row %q", peersAreCurrent, text)
 			}
 		}
+	}
+}
+
+// A worker of 0.4 does not compute the window of a call again.
+func TestFormat1OfACallHasItsWindow(t *testing.T) {
+	source := gstorm.Source{Component: "t", Fields: gstorm.Fields{"k", "v", "x", "ts"}}
+	b := openStateless(t, "SELECT window_end, f(v) FROM TUMBLE(t, ts, INTERVAL '1' SECOND)", source)
+	b.AskPeers(func() bool { return false })
+	var row value.Row
+	b.EmitBy(func(_ int64, values []any) { row, _ = callrow.Read(values[1].(string)) })
+	err := b.Execute(t.Context(), &gstorm.Tuple{Source: &source, Values: gstorm.Values{"a", int64(7), 1.5, "1970-01-01T00:00:02.5Z"}}, nil)
+	want := value.Row{nil, int64(7), nil, value.Timestamp(2_500_000), value.Timestamp(2_000_000), value.Timestamp(3_000_000), value.Timestamp(2_999_000)}
+	if err != nil || !slices.Equal(row, want) {
+		t.Errorf("%v, %v", row, err)
 	}
 }

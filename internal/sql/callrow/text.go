@@ -95,9 +95,10 @@ func appendRare(dst []byte, v any) []byte {
 	return appendOther(dst, v)
 }
 
-func appendOther(dst []byte, v any) []byte { return appendText(dst, other, format1(value.Row{v})) }
+func appendOther(dst []byte, v any) []byte { return appendText(dst, other, Format1(value.Row{v})) }
 
-func format1(row value.Row) string {
+// Format1 returns the text of a row in format 1.
+func Format1(row value.Row) string {
 	return base64.StdEncoding.EncodeToString(value.AppendRow(nil, row))
 }
 
@@ -246,10 +247,4 @@ func readFormat1(text string) (value.Row, error) {
 		return nil, errDamaged
 	}
 	return value.ReadRow(stored)
-}
-
-// ToFormat1 converts the result of Append for a worker of gstorm 0.4 or earlier.
-func ToFormat1(text string) string {
-	row, _ := Read(text) // what Append has written is valid
-	return format1(row)
 }

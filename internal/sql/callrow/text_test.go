@@ -37,10 +37,11 @@ func TestRowsComeBackThroughJSONInBothFormats(t *testing.T) {
 		stored := value.AppendRow(nil, row)
 		want, _ := value.ReadRow(stored)
 		format2 := string(callrow.Append(nil, row))
-		if format1 := callrow.ToFormat1(format2); format1 != base64.StdEncoding.EncodeToString(stored) {
+		read, _ := callrow.Read(format2)
+		if format1 := callrow.Format1(read); format1 != base64.StdEncoding.EncodeToString(stored) {
 			t.Fatalf("%#v is %q in format 1", row, format1)
 		}
-		for _, text := range []string{format2, callrow.ToFormat1(format2)} {
+		for _, text := range []string{format2, callrow.Format1(row)} {
 			encoded, _ := json.Marshal(text)
 			if err := json.Unmarshal(encoded, &text); err != nil {
 				t.Fatal(err)

@@ -42,7 +42,7 @@ func (p *planner) call(r *relation, t *term) *relation {
 	arguments := &operator.Project{Columns: columns}
 	p.addStage(r.then(arguments, "Arguments of %s", name).node, t.function)
 	stage := p.Stages[len(p.Stages)-1]
-	stage.Arguments, stage.callText, stage.passed = types, t.text, slices.Clone(r.layout)
+	stage.Arguments, stage.callText, stage.passed, stage.rows = types, t.text, slices.Clone(r.layout), passed
 	if stage.Stateful() { // otherwise a call has the event time of its tuple
 		arguments.Columns = append(arguments.Columns, earliestTime(r))
 	}
@@ -52,12 +52,26 @@ func (p *planner) call(r *relation, t *term) *relation {
 	next.node = &operator.Node{Operator: answers, Source: len(p.inputs), About: "Call " + t.text}
 	next.layout = append(next.layout, p.columnOf(t))
 	inheritWindows(r, answers, next.node)
+	if endsWithItsWindow(r.node) {
+		passed.windows = answers.Windows
+	}
 	p.inputs = append(p.inputs, Input{Stage: len(p.Stages) - 1, passed: slices.Clone(r.layout)})
 	if results == nil {
 		return next
 	}
 	next.version = nil // a version can be skipped
 	return next.then(results, "Keep the results of %s", name)
+}
+
+// endsWithItsWindow reports whether the last values of each row of a node are those of the only window of the row's time.
+func endsWithItsWindow(n *operator.Node) bool {
+	switch o := n.Operator.(type) {
+	case *operator.Filter:
+		return len(n.Inputs) == 1 && endsWithItsWindow(n.Inputs[0])
+	case *operator.Windows:
+		return o.Size == o.Step
+	}
+	return false
 }
 
 // earliestTime returns the function that computes the earliest event time in a row, or null. A watermark releases rows that are older
@@ -151,10 +165,16 @@ type passedRows struct {
 	context     *operator.Context
 	width, more int // the number of values before and after the result
 	room        int // how many bytes the next text probably needs
+
+	// windows compute the last values of a row again, which is cheaper than passing them; nil: all values are passed.
+	windows *operator.Windows
 }
 
 func (p *passedRows) encode(row value.Row) any {
 	const spare, most = 32, 1024
+	if p.windows != nil {
+		row = row[:len(row)-operator.WindowValues]
+	}
 	text := callrow.Append(p.context.Values.Bytes(p.room)[:0], row)
 	p.room = min(len(text)+spare, most)
 	return p.context.Values.Text(box.View(text))
@@ -166,10 +186,30 @@ func (p *passedRows) decode(row, answer value.Row) {
 	if p.context.KeepsValues {
 		text = strings.Clone(text) // a value must not keep other rows alive
 	}
-	if !callrow.Fill(row[:p.width], row[p.width+1:], text, &p.context.Values) {
+	if !p.fillWithWindow(row[:p.width], text) && !callrow.Fill(row[:p.width], row[p.width+1:], text, &p.context.Values) {
 		value.Fail("the row that was passed along with a call of %s has not come back: if the query's columns have changed since the call, rebuild the query", p.function.Name.Text)
 	}
 	row[p.width] = p.result(answer[0])
+}
+
+// fillWithWindow fills a row from a text that lacks the values of its window, and reports whether it is such a text. Format 1 has them.
+func (p *passedRows) fillWithWindow(row value.Row, text string) bool {
+	window := len(row) - operator.WindowValues
+	if p.windows == nil || !callrow.Fill(row[:window], nil, text, &p.context.Values) {
+		return false
+	}
+	values := p.windows.First(row)
+	row[window], row[window+1], row[window+2] = values[0], values[1], values[2]
+	return true
+}
+
+// InFormat1 converts the column CallRow of a stage with a Call, for a worker of gstorm 0.4 or earlier.
+func (s *Stage) InFormat1(text string) string {
+	row, _ := callrow.Read(text) // what encode has written is valid
+	if s.rows.windows != nil {
+		row = append(row, s.rows.windows.First(row)...)
+	}
+	return callrow.Format1(row)
 }
 
 // Passed returns the row that has come back with the result of a call, by the names of its columns. It leaves out nulls, among them

@@ -162,7 +162,8 @@ type Stage struct {
 	plan     *Plan
 	tolerant bool // it can have error rows
 	callText string
-	passed   []*column // of the row that goes with a call
+	rows     *passedRows // of its Call
+	passed   []*column   // of the row that goes with a call
 }
 
 // Input is a Table, whose rows have the values of its columns that are not computed, as a tuple has them. Or it is the rows of a
