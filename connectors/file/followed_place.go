@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 )
 
 // pathsPosition is the name of the position that has the option path. It also shows that a run has begun, if there was no file.
@@ -156,7 +158,7 @@ func (p followedPlace) currentName() string {
 	if info, err := os.Stat(p.Name); err == nil && idOf(info).inode == p.Inode {
 		return p.Name
 	}
-	for _, directory := range slices.Compact([]string{filepath.Dir(p.Name), filepath.Dir(targetOf(p.Name))}) {
+	for _, directory := range slices.Compact([]string{filepath.Dir(p.Name), filepath.Dir(logname.TargetOf(p.Name))}) {
 		entries, _ := os.ReadDir(directory) // a directory that is gone has no files
 		for _, e := range entries {
 			if info, err := e.Info(); err == nil && idOf(info).inode == p.Inode {

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -39,7 +40,7 @@ type entry struct {
 	info    os.FileInfo
 	held    *os.File  // of the watcher; nil: the file is opened by its name
 	matched bool      // it matches the patterns; otherwise it is a rotated file
-	log     string    // see rotatedFile
+	log     string    // see logname.File
 	taken   bool      // this poll has identified it
 	polls   int       // how many polls have found it unchanged
 	since   time.Time // time of the first of them
@@ -70,10 +71,10 @@ func (l listing) list(patterns, others []string) (listing, error) {
 		}
 	}
 	for _, pattern := range patterns {
-		for _, r := range rotatedFiles(pattern) {
+		for _, r := range logname.Rotated(pattern) {
 			count := len(next.entries)
-			if _ = next.add(r.name, false, l); len(next.entries) > count { // the user has not asked for this file
-				next.entries[count].log = r.log
+			if _ = next.add(r.Name, false, l); len(next.entries) > count { // the user has not asked for this file
+				next.entries[count].log = r.Log
 			}
 		}
 	}
@@ -112,7 +113,9 @@ func (l *listing) add(name string, matched bool, previous listing) error {
 }
 
 // isCopyOf reports whether the file's name looks like that of a copy of another.
-func (e *entry) isCopyOf(original string) bool { return e.log == original || derived(e.name, original) }
+func (e *entry) isCopyOf(original string) bool {
+	return e.log == original || logname.Derived(e.name, original)
+}
 
 // open opens the file. The error is fs.ErrNotExist if it was renamed since the poll.
 func (e *entry) open() (*os.File, error) {

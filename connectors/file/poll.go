@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
 )
@@ -115,7 +116,7 @@ func (s *followedFile) logName() string {
 	if s.entry != nil && s.entry.log != "" {
 		return s.entry.log
 	}
-	return unrotated(s.Name)
+	return logname.Unrotated(s.Name)
 }
 
 // check notices whether an open file was renamed or truncated. It closes a truncated one when its buffered lines are read.

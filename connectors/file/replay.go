@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/history"
@@ -122,7 +123,7 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 func (r *replayed) sortRotated(search *finder) {
 	logs, modified := map[string]string{}, map[string]time.Time{}
 	for label, p := range r.past {
-		logs[label] = unrotated(p.Name)
+		logs[label] = logname.Unrotated(p.Name)
 		e, _ := search.find(p) // reading it reports the error
 		switch {
 		case logs[label] == p.Name && !p.Finished: // compression can give older files a later time

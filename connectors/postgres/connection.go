@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/postgres/internal/dial"
 )
 
 // connect opens a connection. parameters are pairs of a name and a value.
@@ -25,7 +26,7 @@ func connect(ctx context.Context, url string, parameters ...string) (*pgconn.PgC
 	for pair := range slices.Chunk(parameters, 2) {
 		config.RuntimeParams[pair[0]] = pair[1]
 	}
-	conn, err := connectWatched(ctx, config, plain)
+	conn, err := dial.Connect(ctx, config, plain)
 	if err != nil {
 		return nil, explain(err)
 	}

@@ -3,6 +3,7 @@ package session
 import (
 	"encoding/json"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -37,7 +38,7 @@ func TestABlockOfCallsHasOnlyTheirArguments(t *testing.T) {
 }
 
 func TestPackedResultsAreThoseOfTheirJSON(t *testing.T) {
-	for _, text := range []string{`1`, `-1.50e+7`, `""`, `"a,]"`, `"\u00e9\"\\"`, `"\ud800"`, `null`, `true`, `false`, `[1,[2]]`, `{"b":1,"a":"]"}`, ` 1`, `"a" `} {
+	for _, text := range []string{`1`, `0`, `-0`, `99999999`, `100000000`, `1e3`, `-1.50e+7`, `""`, `"a,]"`, `"\u00e9\"\\"`, `"\ud800"`, `null`, `true`, `false`, `[1,[2]]`, `{"b":1,"a":"]"}`, ` 1`, `"a" `} {
 		var r Results
 		if err := r.Begin(&multilang.Message{Params: []byte("[-1, 0, 2]"), Tuple: []byte("[" + text + "," + text + "]"), Arity: 2}, 1); err != nil {
 			t.Fatal(err)
@@ -55,7 +56,11 @@ func TestPackedResultsAreThoseOfTheirJSON(t *testing.T) {
 			} else {
 				result.JSON = r.JSON([]byte("row"))
 			}
-			if got, err := result.Decode(); err != nil || !reflect.DeepEqual(got, want) {
+			got, err := result.Decode()
+			if n, isInteger := got[0].(int64); isInteger {
+				got[0] = json.Number(strconv.FormatInt(n, 10))
+			}
+			if err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("%s: got %v, %v", text, got, err)
 			}
 		}

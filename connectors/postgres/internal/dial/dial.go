@@ -1,4 +1,5 @@
-package postgres
+// Package dial opens connections to PostgreSQL that notice when they are dead.
+package dial
 
 import (
 	"context"
@@ -23,13 +24,14 @@ func isWorking(ctx context.Context, config *pgconn.Config, pid uint32) bool {
 	if err != nil {
 		return errors.As(err, new(*pgconn.PgError))
 	}
-	defer disconnect(conn)
+	defer func() { _ = conn.Close(ctx) }() // it has only read
 	result := conn.ExecParams(ctx, workingQuery, [][]byte{fmt.Append(nil, pid)}, nil, nil, nil).Read()
 	return len(result.Rows) > 0 || errors.As(result.Err, new(*pgconn.PgError))
 }
 
-// connectWatched opens a connection that fails with liveness.ErrSilent instead of waiting for ever. plain is the configuration for isWorking.
-func connectWatched(ctx context.Context, config, plain *pgconn.Config) (*pgconn.PgConn, error) {
+// Connect opens a connection that fails with liveness.ErrSilent instead of waiting for ever. plain is the configuration for the
+// connections that ask whether the server is working. Connect changes config.
+func Connect(ctx context.Context, config, plain *pgconn.Config) (*pgconn.PgConn, error) {
 	var last atomic.Pointer[liveness.Conn] // several hosts may be tried, and a cancellation dials again
 	config.DialFunc = func(ctx context.Context, network, address string) (net.Conn, error) {
 		limited, cancel := context.WithTimeout(ctx, max(liveness.AnswerLimit, config.ConnectTimeout))
