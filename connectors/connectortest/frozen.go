@@ -1,7 +1,6 @@
 package connectortest
 
 import (
-	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -20,16 +19,7 @@ func (k *SpoutKit) frozen(t *testing.T) {
 	task.Logger = slog.New(slog.NewMultiHandler(task.Logger.Handler(), slog.NewTextHandler(&log, nil)))
 	openAs(t, d.spout, task)
 	d.activate(true)
-	missing := map[string]bool{}
-	for _, e := range k.Want {
-		missing[fmt.Sprint(e.Stream, e.Values)] = true
-	}
-	handle := func(messages []Emission) {
-		for _, e := range messages {
-			delete(missing, fmt.Sprint(e.Stream, e.Values))
-		}
-		d.answer(true, messages...)
-	}
+	missing, handle := d.expectAll()
 	await := func(failure string, isDone func() bool) {
 		for began := time.Now(); !isDone(); handle(d.next(d.Context())) {
 			if time.Since(began) > noticeLimit {
@@ -84,6 +74,6 @@ func (s *sinkTest) frozen() {
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("it waits for a time limit")
+		t.Skip("it waits up to a minute for the connector's real time limits; the slow suites run it")
 	}
 }

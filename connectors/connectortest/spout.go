@@ -292,21 +292,26 @@ func (k *SpoutKit) reopen(t *testing.T) {
 	Close(t, d.spout)
 }
 
-// broken cuts the connection while messages are under way. Some servers send these again, so they may come twice.
-func (k *SpoutKit) broken(t *testing.T) {
-	d := k.begin(t, 0, 1)
-	first := d.take(1)
-	mend := k.Break(t)
-	missing := map[string]bool{}
-	for _, e := range k.Want {
+// expectAll returns the wanted messages, and a function that acks messages and removes them from these.
+func (d *drive) expectAll() (missing map[string]bool, handle func([]Emission)) {
+	missing = map[string]bool{}
+	for _, e := range d.kit.Want {
 		missing[fmt.Sprint(e.Stream, e.Values)] = true
 	}
-	handle := func(messages []Emission) {
+	return missing, func(messages []Emission) {
 		for _, e := range messages {
 			delete(missing, fmt.Sprint(e.Stream, e.Values))
 		}
 		d.answer(true, messages...)
 	}
+}
+
+// broken cuts the connection while messages are under way. Some servers send these again, so they may come twice.
+func (k *SpoutKit) broken(t *testing.T) {
+	d := k.begin(t, 0, 1)
+	first := d.take(1)
+	mend := k.Break(t)
+	missing, handle := d.expectAll()
 	handle(first)
 	for began := time.Now(); time.Since(began) < outage; {
 		handle(d.next(d.Context())) // it may have received more before

@@ -63,7 +63,7 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 	if len(positions) == 0 {
 		return nil
 	}
-	first := start{resumes: true, skipLogged: true}
+	first := start{resumes: true, lacksFormat2: true}
 	var files []*followedFile
 	for _, id := range slices.Sorted(maps.Keys(positions)) {
 		s := &followedFile{id: id}
@@ -78,7 +78,7 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 		case id == pathsPosition:
 			err = json.Unmarshal(positions[id], &patterns)
 			if last := len(patterns) - 1; last > 0 && patterns[last] == pathsFormat2 {
-				patterns, first.skipLogged = patterns[:last], false
+				patterns, first.lacksFormat2 = patterns[:last], false
 			}
 			first.skipRotated = first.skipRotated || !slices.Equal(patterns, f.patterns)
 		case id == f.forgottenName():
@@ -153,12 +153,20 @@ func (p *followedPlace) rekey(e *entry) error {
 	return err
 }
 
-// currentName returns the name that the file's inode has now; "": it is no longer in its directory, or in that of its target.
+// currentName returns the name that the file's inode has now; "": it is no longer in its directory.
+//
+// The directory of a link's target is only searched while the link leads nowhere. A link that has moved on may have passed files with
+// unknown names, and finding the first one would hide that gap.
 func (p followedPlace) currentName() string {
-	if info, err := os.Stat(p.Name); err == nil && idOf(info).inode == p.Inode {
+	info, err := os.Stat(p.Name)
+	if err == nil && idOf(info).inode == p.Inode {
 		return p.Name
 	}
-	for _, directory := range slices.Compact([]string{filepath.Dir(p.Name), filepath.Dir(logname.TargetOf(p.Name))}) {
+	directories := []string{filepath.Dir(p.Name)}
+	if err != nil {
+		directories = append(directories, filepath.Dir(logname.TargetOf(p.Name)))
+	}
+	for _, directory := range slices.Compact(directories) {
 		entries, _ := os.ReadDir(directory) // a directory that is gone has no files
 		for _, e := range entries {
 			if info, err := e.Info(); err == nil && idOf(info).inode == p.Inode {

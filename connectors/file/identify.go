@@ -76,7 +76,10 @@ func fullCopy(s *followedFile, e *entry) (bool, error) {
 
 // shortCopy reports whether an entry is a copy from before the last lines of a file were written. If so, it shortens the fingerprint.
 func shortCopy(s *followedFile, e *entry) (bool, error) {
-	if s.tail != nil || e.original != s && !(e.isCopyOf(s.Name) && s.truncated()) {
+	if s.tail != nil {
+		return false, nil
+	}
+	if mayBeCopy := e.original == s || e.isCopyOf(s.Name) && s.truncated(); !mayBeCopy {
 		return false, nil
 	}
 	whole, err := e.fingerprint()

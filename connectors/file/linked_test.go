@@ -7,8 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/internal/testkit/cases"
 )
 
@@ -119,6 +122,23 @@ func TestALinkMayLeadNowhereAfterARotation(t *testing.T) {
 		r.readOne()
 		r.rename("pods/0.log", "pods/any name")
 		r.finish()
+	})
+}
+
+func TestALinkThatHasPassedUnknownFilesIsAGap(t *testing.T) {
+	rotate(t, rotator{tasks: 1, lines: 3, restarts: true}, "app.log", func(r *rotator) {
+		r.link("app.log", "pods/0.log")
+		r.log()
+		r.readOne()
+		for _, target := range []string{"pods/1.log", "pods/2.log"} {
+			r.link("app.log", target)
+			r.log()
+		}
+		spout := build(r.T, gstorm.SpoutKind, "lines", r.options).NewSpout()
+		defer connectortest.Close(r.T, spout)
+		if err := r.positions.Open(r.T, spout, 0, 1); err == nil || !strings.Contains(err.Error(), "is missing") {
+			r.Errorf("the lines of 1.log are skipped with the error %v", err)
+		}
 	})
 }
 

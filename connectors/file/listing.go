@@ -40,7 +40,7 @@ type entry struct {
 	info    os.FileInfo
 	held    *os.File  // of the watcher; nil: the file is opened by its name
 	matched bool      // it matches the patterns; otherwise it is a rotated file
-	log     string    // see logname.File
+	log     string    // its name before its rotation, as in logname.File
 	taken   bool      // this poll has identified it
 	polls   int       // how many polls have found it unchanged
 	since   time.Time // time of the first of them

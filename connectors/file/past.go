@@ -135,8 +135,9 @@ func (f *finder) list(directory string) (err error) {
 func (p *pastFile) among(entries []*entry) (*entry, error) {
 	for _, e := range entries {
 		itself := idOf(e.info).inode == p.Inode || relocated(e.name, p.Name)
-		copied := p.Fingerprint.Length > 0 && e.isCopyOf(p.Name) || p.Fingerprint.strong() && e.matched
-		if !itself && !copied {
+		isCopyByName := p.Fingerprint.Length > 0 && e.isCopyOf(p.Name)
+		isCopyByContent := p.Fingerprint.strong() && e.matched
+		if !itself && !isCopyByName && !isCopyByContent {
 			continue
 		}
 		found, err := p.in(e)

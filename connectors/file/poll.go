@@ -25,11 +25,19 @@ const awaitedPart = "compressed files"
 
 // start configures the first poll of a run.
 type start struct {
-	skipRotated bool     // unknown rotated files are from before the spout's time
-	skipLogged  bool     // so are those with an entry.log, which the last run did not look for
-	atEnd       bool     // so is the content of the other unknown files
-	resumes     bool     // the offsets are those of a checkpoint
-	renamed     []string // other names to look at
+	skipRotated  bool     // unknown rotated files are from before the spout's time
+	atEnd        bool     // so is the content of the other unknown files
+	lacksFormat2 bool     // the last run did not look for the rotated files that pathsFormat2 names
+	resumes      bool     // the offsets are those of a checkpoint
+	renamed      []string // other names to look at
+}
+
+// skips reports whether an unknown file is from before the spout's time, and so is not read.
+func (first start) skips(e *entry) bool {
+	isOldRotation := first.skipRotated && !e.matched
+	mayBeForgotten := first.lacksFormat2 && e.log != ""
+	isOldArchive := first.atEnd && e.compressed
+	return isOldRotation || mayBeForgotten || isOldArchive
 }
 
 // poll finds out where the known files are now, and begins to read new ones.
@@ -169,7 +177,7 @@ func (f *followed) check(s *followedFile) error {
 func (f *followed) begin(e *entry, first start) error {
 	s := &followedFile{id: "file " + rand.Text(), followedPlace: followedPlace{Key: e.key, Fingerprint: e.start}}
 	switch {
-	case first.skipRotated && !e.matched, first.skipLogged && e.log != "", first.atEnd && e.compressed:
+	case first.skips(e):
 		s.Finished = true
 	case e.compressed && e.polls < stillPolls:
 		f.awaits = true

@@ -10,7 +10,7 @@ import (
 
 func testSlowStatement(t *testing.T, s *server) {
 	if testing.Short() {
-		t.Skip("it waits for a time limit")
+		t.Skip("its statement runs for 20 seconds; the slow suites run it")
 	}
 	c, err := connect(t.Context(), catalog.Values{"url": at(s.Address)})
 	must(t, err)

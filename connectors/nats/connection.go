@@ -60,7 +60,7 @@ func (c *connection) open(task *gstorm.TaskContext) error {
 		return r
 	}, broker.Group(c.values, task))
 	options := []nats.Option{nats.Name("gstorm " + task.Topology + " " + task.Component), nats.MaxReconnects(-1), nats.ReconnectWait(time.Second), nats.Timeout(answerLimit / 2)}
-	options = append(options, nats.PingInterval(answerLimit)) // by default, a dead connection is given up after six minutes
+	options = append(options, nats.PingInterval(answerLimit)) // the library's default is two minutes, and it gives up only after several pings
 	if file := c.values.Text("credentials"); file != "" {
 		options = append(options, nats.UserCredentials(file))
 	}

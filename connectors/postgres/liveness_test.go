@@ -9,7 +9,7 @@ import (
 
 func TestASlowStatementIsNotTakenForADeadConnection(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it waits for a time limit")
+		t.Skip("its statement runs for 20 seconds; the slow suites run it")
 	}
 	_, s := server(t)
 	conn, err := connect(t.Context(), at(s.Address))

@@ -15,7 +15,7 @@ func reads(t *testing.T, idle time.Duration, isWorking Probe) (took time.Duratio
 		client, server := net.Pipe()
 		c := Watch(client, isWorking)
 		defer func() { _ = c.Close() }()
-		time.Sleep(idle) // virtual
+		time.Sleep(idle) // on the virtual clock of synctest, so it takes no time
 		answer := time.AfterFunc(time.Hour, func() { _, _ = server.Write([]byte{1}) })
 		defer answer.Stop()
 		began := time.Now()

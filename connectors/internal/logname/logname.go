@@ -37,7 +37,9 @@ func Derived(name, source string) bool {
 	}
 	base, root := filepath.Base(name), Unrotated(filepath.Base(source))
 	rest, ok := strings.CutPrefix(base, strings.TrimSuffix(root, filepath.Ext(root)))
-	return ok && name != source && base != root && strings.IndexAny(rest, "._-") == 0
+	extendsStem := ok && strings.IndexAny(rest, "._-") == 0
+	isAnotherName := name != source && base != root
+	return extendsStem && isAnotherName
 }
 
 // File is a file that does not match a pattern, but did before its rotation.

@@ -417,7 +417,8 @@ func (s *boltSession) appendFlush(dst []byte) []byte {
 }
 
 func (s *boltSession) handle(m *multilang.Message) {
-	s.spoke = s.spoke || m.Command != multilang.Sync && m.Command != multilang.Started
+	isOnlyStatus := m.Command == multilang.Sync || m.Command == multilang.Started
+	s.spoke = s.spoke || !isOnlyStatus
 	if m.Command == multilang.Error && m.TupleIDOK {
 		s.handleError(m)
 		return
