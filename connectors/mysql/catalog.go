@@ -2,9 +2,13 @@ package mysql
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
 )
 
 // kind says how the values of a column are read and written.
@@ -86,10 +90,27 @@ func (t *table) column(name string) *column {
 	return nil
 }
 
+// errBeingAltered is the error of describe for a table that another session is altering. A later call can succeed.
+var errBeingAltered = errors.New("it is being altered")
+
+// queryCatalog runs a query of information_schema about a table. In a transaction, the server does not wait for a table that is being
+// altered. It leaves out the rows of that table instead, with a warning.
+func queryCatalog(ctx context.Context, db *conn, name tableName, sql string) ([][]string, error) {
+	rows, err := db.query(ctx, sql)
+	if err != nil || len(rows) > 0 || !db.IsInTransaction() {
+		return rows, err
+	}
+	warnings, err := db.query(ctx, "SHOW WARNINGS")
+	if slices.ContainsFunc(warnings, func(w []string) bool { return w[1] == strconv.Itoa(protocol.ER_WARN_I_S_SKIPPED_TABLE) }) {
+		return nil, fmt.Errorf("table %s: %w", name, errBeingAltered)
+	}
+	return nil, err
+}
+
 // describe reads a table from the catalog. The error for a missing one is permanent.
 func describe(ctx context.Context, db *conn, name tableName) (*table, error) {
-	found, err := db.one(ctx, "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, (SELECT TRANSACTIONS FROM information_schema.ENGINES e WHERE e.ENGINE = t.ENGINE) FROM information_schema.TABLES t"+name.where("TABLE_SCHEMA"))
-	if err == nil && found == nil { // the server says whether the table or a right is missing
+	tables, err := queryCatalog(ctx, db, name, "SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, (SELECT TRANSACTIONS FROM information_schema.ENGINES e WHERE e.ENGINE = t.ENGINE) FROM information_schema.TABLES t"+name.where("TABLE_SCHEMA"))
+	if err == nil && len(tables) == 0 { // the server says whether the table or a right is missing
 		if err = db.exec(ctx, "SELECT 1 FROM "+name.quoted()+" LIMIT 0"); err == nil {
 			err = fmt.Errorf("table %s is not in the server's catalog", name)
 		}
@@ -97,8 +118,9 @@ func describe(ctx context.Context, db *conn, name tableName) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+	found := tables[0]
 	t := &table{tableName: tableName{found[0], found[1]}, form: found[2], engine: found[3], transactional: found[4] != "NO", unique: map[string][]string{}}
-	rows, err := db.query(ctx, `SELECT COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, IS_NULLABLE = 'NO' AND COLUMN_DEFAULT IS NULL AND EXTRA NOT LIKE '%auto_increment%',
+	rows, err := queryCatalog(ctx, db, name, `SELECT COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, CHARACTER_SET_NAME, COLLATION_NAME, IS_NULLABLE = 'NO' AND COLUMN_DEFAULT IS NULL AND EXTRA NOT LIKE '%auto_increment%',
 		GENERATION_EXPRESSION, IS_NULLABLE FROM information_schema.COLUMNS`+name.where("TABLE_SCHEMA")+" ORDER BY ORDINAL_POSITION")
 	if err != nil {
 		return nil, err
@@ -106,7 +128,7 @@ func describe(ctx context.Context, db *conn, name tableName) (*table, error) {
 	for _, r := range rows {
 		t.columns = append(t.columns, &column{name: r[0], kind: kinds[r[1]], dataType: r[1], declared: r[2], charset: r[3], collation: r[4], required: r[5] == "1" && r[6] == "", generated: r[6] != "", nullable: r[7] == "YES"})
 	}
-	if rows, err = db.query(ctx, "SELECT INDEX_NAME, COLUMN_NAME FROM information_schema.STATISTICS"+name.where("TABLE_SCHEMA")+" AND NON_UNIQUE = 0 ORDER BY SEQ_IN_INDEX"); err != nil {
+	if rows, err = queryCatalog(ctx, db, name, "SELECT INDEX_NAME, COLUMN_NAME FROM information_schema.STATISTICS"+name.where("TABLE_SCHEMA")+" AND NON_UNIQUE = 0 ORDER BY SEQ_IN_INDEX"); err != nil {
 		return nil, err
 	}
 	for _, r := range rows {

@@ -1,11 +1,13 @@
 package mysql
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/connectortest"
 )
 
@@ -141,4 +143,40 @@ func testNamesakes(t *testing.T, s *server) {
 	s.begin(t, p, options...).Fails("same name")
 	r = connectortest.Begin(t, s.spout(t, options...), p, resnapshot(t, "shard.twin"))
 	next(t, r, `[null,"truncate"]`, `[null,"truncate"]`, `[1,"insert"]`, `[3,"insert"]`)
+}
+
+func testDescribedWhileAltered(t *testing.T, s *server) {
+	s.run(t, "CREATE TABLE "+name(t)+" (id int PRIMARY KEY, note text); CREATE TABLE "+name(t)+"_other (id int PRIMARY KEY)")
+	open := func() *conn {
+		db, err := connect(t.Context(), catalog.Values(s.options()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(db.close)
+		return db
+	}
+	reader, migrator := open(), open()
+	if err := reader.exec(t.Context(), "BEGIN", "SELECT * FROM "+name(t)+"_other"); err != nil { // as a snapshot does
+		t.Fatal(err)
+	}
+	migrated := make(chan error, 1)
+	go func() {
+		var err error
+		for i := 0; i < 150 && err == nil; i++ {
+			err = migrator.exec(t.Context(), "ALTER TABLE "+name(t)+" FORCE, ALGORITHM = COPY")
+		}
+		migrated <- err
+	}()
+	for len(migrated) == 0 {
+		found, err := describe(t.Context(), reader, reader.nameOf(name(t)))
+		if errors.Is(err, errBeingAltered) {
+			continue
+		}
+		if err != nil || len(found.columns) != 2 || len(found.unique[primary]) != 1 {
+			t.Fatalf("describe returns %+v and the error %v", found, err)
+		}
+	}
+	if err := <-migrated; err != nil {
+		t.Fatal(err)
+	}
 }

@@ -108,6 +108,7 @@ func TestMySQL(t *testing.T) {
 		{"an ad-hoc query starts over", testAdHoc},
 		{"a replay has the rows up to the cut", testReplay},
 		{"tables are altered", testAltered},
+		{"a table is described whole while it is altered", testDescribedWhileAltered},
 		{"rows that change without row events stop the spout", testStops},
 		{"other statements stop nothing", testHarmless},
 		{"a table gets a new snapshot", testResnapshot},
