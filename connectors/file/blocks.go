@@ -23,7 +23,7 @@ func (s *spout) Prompt() bool { return s.source.Prompt() }
 
 // NextRows implements rowsource.Packer. The last line of a file's turn is left to Next, which chooses the next file.
 func (f *files) NextRows(_ context.Context, to *packed.Block, most int) rowsource.Origin {
-	if f.now == nil || f.Absent().Active() {
+	if f.now == nil || f.Absent().Active() || f.keyed.Watches(f.now.name) {
 		return rowsource.Origin{}
 	}
 	from := f.now.pack(to, min(most, f.order.Room()))
@@ -45,6 +45,9 @@ func (f *followed) NextRows(_ context.Context, to *packed.Block, most int) rowso
 		return rowsource.Origin{}
 	}
 	t := f.files[f.turn].tail
+	if f.keyed.Watches(t.name) {
+		return rowsource.Origin{}
+	}
 	if f.backlog == nil {
 		return t.pack(to, most)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/absent"
+	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
@@ -48,6 +49,9 @@ type files struct {
 	read       map[string]json.RawMessage       // positions in files that were begun
 	bySum      map[prefixsum.Sum]string         // the names in begun; nil: not needed yet
 	replaced   forgotten                        // the files whose names others have taken, with --accept-loss
+	keyed      *keyedlog.Check                  // nil: the rows have no key
+	isPlanned  bool                             // keyed knows the files
+	inOrder    []string                         // names, in the order in which they are read
 	found      map[string]*entry                // the files of rotated logs, by their names when the run began
 }
 
@@ -92,8 +96,8 @@ func (f *files) divide(inOrder []string) {
 	if len(f.all) == 1 { // the task itself is the partition
 		host = nil
 	}
-	own := slices.DeleteFunc(slices.Clone(inOrder), func(name string) bool { return !f.stores(name) })
-	f.order = merge.NewOrder(own, host, mostBegun, f.firstTime)
+	f.inOrder = slices.DeleteFunc(slices.Clone(inOrder), func(name string) bool { return !f.stores(name) })
+	f.order = merge.NewOrder(f.inOrder, host, mostBegun, f.firstTime)
 }
 
 // stores reports whether the task stores the offset in a file. The first task stores those in files that no task reads.
@@ -201,6 +205,7 @@ func (f *files) enter() (err error) {
 	if err := f.noteStart(); err != nil {
 		return err
 	}
+	f.planKeyed()
 	name, ok := f.order.Next()
 	if !ok {
 		return io.EOF

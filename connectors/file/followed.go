@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/absent"
+	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
 )
@@ -29,6 +30,7 @@ type followed struct {
 	every    time.Duration
 	limits   line.Limits
 	table    tableMode
+	keyed    *keyedlog.Check // nil: the rows have no key
 
 	task    *gstorm.TaskContext
 	counted line.Limits     // limits with the task's metric
@@ -109,6 +111,12 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 	}
 	if f.backlog != nil {
 		if l, err := f.nextOfBacklog(); !errors.Is(err, io.EOF) {
+			f.reading = err == nil
+			return l, err
+		}
+	}
+	if f.keyed != nil {
+		if l, err := f.nextByName(); !errors.Is(err, io.EOF) {
 			f.reading = err == nil
 			return l, err
 		}

@@ -79,7 +79,7 @@ func linesDefinition() catalog.Definition {
 				by, outline, unclear = line.Regex(v.Text("regex"), v.Bool("position"))
 			}
 			outline.Config = positioned()
-			return catalog.Made{Outline: outline, NewSpout: func() gstorm.Spout { return newSpout(from(), by) }}, errors.Join(wrong, err, unclear)
+			return catalog.Made{Outline: outline, NewSpout: func() gstorm.Spout { return newSpout(from(), by, nil) }}, errors.Join(wrong, err, unclear)
 		},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/history"
@@ -52,7 +53,9 @@ type spout struct {
 	source   source
 	shape    line.Shape
 	host     eventtime.Files // see SetFiles
-	replayed *replayed       // the source after Replay
+	keyed    *keyedlog.Check // nil: the rows have no key
+	task     *gstorm.TaskContext
+	replayed *replayed // the source after Replay
 }
 
 // followingSpout is the spout of followed files, each of which is a partition. It implements gstorm.Partitioned.
@@ -61,10 +64,16 @@ type followingSpout struct {
 	files *followed
 }
 
-func newSpout(s source, by line.Shape) gstorm.Spout {
-	made := &spout{Spout: line.NewSpout(s, by), source: s, shape: by}
-	if files, follows := s.(*followed); follows {
-		return followingSpout{made, files}
+// newSpout returns the spout of a source. keyed is nil unless the rows have a key.
+func newSpout(s source, by line.Shape, keyed *keyedlog.Check) gstorm.Spout {
+	made := &spout{source: s, shape: by, keyed: keyed}
+	made.Spout = line.NewSpout(s, made.checked)
+	switch f := s.(type) {
+	case *files:
+		f.keyed = keyed
+	case *followed:
+		f.keyed = keyed
+		return followingSpout{made, f}
 	}
 	return made
 }
@@ -87,6 +96,7 @@ func (s *spout) SetFiles(host eventtime.Files) {
 
 // Open implements gstorm.Opener.
 func (s *spout) Open(ctx context.Context, task *gstorm.TaskContext) error {
+	s.task = task
 	if task.Commits { // or it would keep all lines until the first checkpoint
 		s.WithoutIDs()
 	}

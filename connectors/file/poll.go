@@ -56,6 +56,7 @@ func (f *followed) poll(first start) error {
 		return err
 	}
 	f.order()
+	f.orderByName()
 	f.reportHeaders()
 	if f.limits.FinishedAfter() == 0 {
 		f.warnOfUnfinished(unfinishedPatience)

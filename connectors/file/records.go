@@ -52,7 +52,7 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 	options[0].Doc += "; `-` is standard input, with the delivery guarantees of the spout `stdin`"
 	d.Kind, d.Promise = gstorm.SpoutKind, replay
 	d.Details = unreadable + " " + d.Details
-	d.Options = slices.Concat(options, d.Options, line.LimitOptions(), reload.FileOptions())
+	d.Options = slices.Concat(options, d.Options, line.LimitOptions(), reload.FileOptions(), []catalog.Option{logKeyOption()})
 	d.Make = func(v catalog.Values, _ []gstorm.Fields) (catalog.Made, error) {
 		text, wrong := line.NewLimits(v)
 		limits, mistakes := limitsOf(text, v)
@@ -66,7 +66,7 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 		spoutOf := func(options catalog.Values) func() gstorm.Spout {
 			return func() gstorm.Spout {
 				from, _ := readFiles(options, sampled()) // mistakes are reported below
-				return newSpout(from(), by)
+				return newSpout(from(), by, checkOf(v, outline))
 			}
 		}
 		spout := spoutOf(v)

@@ -38,7 +38,7 @@ type replayed struct {
 
 // Replay implements history.Source.
 func (s *spout) Replay(of history.Range) (err error) {
-	r := &replayed{emitted: map[string]int64{}, short: map[string]int64{}}
+	r := &replayed{files: files{keyed: s.keyed}, emitted: map[string]int64{}, short: map[string]int64{}}
 	switch live := s.source.(type) {
 	case *files:
 		r.patterns, r.limits = live.patterns, live.limits
@@ -56,7 +56,7 @@ func (s *spout) Replay(of history.Range) (err error) {
 	for _, p := range r.past {
 		r.total += p.Offset
 	}
-	s.Spout, s.source, s.replayed = line.NewSpout(r, s.shape), r, r
+	s.Spout, s.source, s.replayed = line.NewSpout(r, s.checked), r, r
 	s.SetFiles(s.host)
 	return nil
 }
@@ -155,6 +155,7 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if r.rotates {
 		r.sortRotated(&search)
 	}
+	r.planKeyed(&search)
 	first := func(label string) int64 {
 		t, err := r.past[label].open(&search, r.limits.Small())
 		if t == nil || err != nil { // reading it reports that

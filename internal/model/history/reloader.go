@@ -19,6 +19,12 @@ const (
 	OutdatedReadersOption = "outdated_readers"
 )
 
+// LogKeyOption has the key of a table whose files are a log of changes, and are not loaded again. gstorm sets it for the spouts of LogReaders.
+const LogKeyOption = "log_key"
+
+// LogReaders are the built-in spouts that have LogKeyOption.
+var LogReaders = []string{"csv", "json_lines"}
+
 // Reloader is a built-in spout that loads a table again by difference. It has a stored value for each row, as a gstorm.Keeper has, and
 // implements spill.Keeper. After gstorm.ErrFinished it has emitted the current table, and a further call of Next looks for a newer one.
 type Reloader interface {

@@ -173,6 +173,9 @@ func prepareRecords(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fiel
 		own[history.ReloadKeyOption] = []string(key)
 	}
 	maps.Copy(impl.Options, own)
+	if isKeyedLog := len(key) > 0 && reloaded.IsLog(impl.Name, impl.Options); isKeyedLog && slices.Contains(history.LogReaders, impl.Name) {
+		impl.Options[history.LogKeyOption] = []string(key)
+	}
 }
 
 // isOnlyTable reports whether all consumers of a spout read it as a table with a key. Steps that read it as events would get the changes of a reload too.

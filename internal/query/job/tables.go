@@ -258,10 +258,17 @@ func (c *compiler) finishReloaded() {
 	}
 	for _, t := range c.reloaded {
 		in, isRead := c.sources[t.Table]
-		if !isRead || t.isLog {
+		if !isRead {
 			continue
 		}
-		options := c.component(in.From).Implementation.Options
+		spout := c.component(in.From).Implementation
+		options := spout.Options
+		if t.isLog {
+			if slices.Contains(history.LogReaders, spout.Name) {
+				options[history.LogKeyOption] = keyOf(t.Table.Table)
+			}
+			continue
+		}
 		if options[history.ReloadKeyOption] = keyOf(t.Table.Table); t.appending != nil {
 			options[history.AppendingReadersOption] = t.appending
 		}

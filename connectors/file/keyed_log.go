@@ -1,0 +1,112 @@
+package file
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
+	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/model/history"
+)
+
+// This file reads files whose rows replace each other by a key, so that the order of the files decides the result.
+
+func logKeyOption() catalog.Option {
+	return catalog.Option{Name: history.LogKeyOption, Type: catalog.Texts, Doc: "the key of a table whose files are [a log of changes](docs/guides/reloading.md#several-files-with-a-key), which gstorm sets"}
+}
+
+// checkOf returns the check for the key that the options name; nil: they name none, or the tuples lack one of its fields.
+func checkOf(v catalog.Values, outline gstorm.Outline) *keyedlog.Check {
+	var key []int
+	for _, field := range v.Texts(history.LogKeyOption) {
+		key = append(key, outline.Outputs[gstorm.DefaultStream].Fields.Index(field))
+	}
+	if len(key) == 0 || slices.Contains(key, -1) {
+		return nil
+	}
+	return keyedlog.New(key)
+}
+
+// checked is s.shape, and warns of a row that replaces one from a newer file.
+func (s *spout) checked(l line.Line) (line.Emission, error) {
+	e, err := s.shape(l)
+	if isRow := err == nil && e.Stream == gstorm.DefaultStream; !isRow || !s.keyed.Watches(l.File) {
+		return e, err
+	}
+	if c, found := s.keyed.Note(l.File, e.Values); found {
+		s.task.Logger.Warn("a row replaces one from a newer file, because files that are found together are read in the order of their names. "+
+			"If the newer file is a correction, send it again under a name that sorts last. To be independent of names, give the rows a version, and keep the latest with QUALIFY",
+			"file", c.Older, "line", l.Number, "key", fmt.Sprint(c.Key...), "newer", c.Newer)
+	}
+	return e, nil
+}
+
+// planKeyed tells the check which files are new in this run.
+func (f *files) planKeyed() {
+	if f.keyed == nil || f.isPlanned {
+		return
+	}
+	f.isPlanned = true
+	var unread []keyedlog.File
+	for _, name := range f.inOrder {
+		if f.begun[name].Offset > 0 {
+			continue
+		}
+		if info, err := os.Stat(name); err == nil { // reading it reports an error
+			unread = append(unread, keyedlog.File{Name: name, Modified: info.ModTime()})
+		}
+	}
+	f.keyed.Plan(unread)
+}
+
+// planKeyed tells the check of all files.
+func (r *replayed) planKeyed(search *finder) {
+	if r.isPlanned = true; r.keyed == nil {
+		return
+	}
+	var unread []keyedlog.File
+	for _, label := range r.names {
+		if e, _ := search.find(r.past[label]); e != nil { // reading it reports the error
+			unread = append(unread, keyedlog.File{Name: label, Modified: e.info.ModTime()})
+		}
+	}
+	r.keyed.Plan(unread)
+}
+
+// orderByName sorts the files, and holds those that follow a compressed one that is not read yet.
+func (f *followed) orderByName() {
+	if f.keyed == nil {
+		return
+	}
+	slices.SortStableFunc(f.files, func(a, b *followedFile) int { return strings.Compare(a.Name, b.Name) })
+	f.turn = 0
+	var unread []keyedlog.File
+	for _, s := range f.files {
+		if s.tail == nil || s.tail.dry {
+			continue
+		}
+		isNew := s.tail.behind.End == 0
+		s.held = s.held || isNew && slices.ContainsFunc(f.awaited, func(e *entry) bool { return e.name < s.Name })
+		unread = append(unread, keyedlog.File{Name: s.tail.name, Modified: s.modified})
+	}
+	f.keyed.Plan(unread)
+}
+
+// nextByName returns a line of the first file that is known to have unread lines, or io.EOF.
+func (f *followed) nextByName() (line.Line, error) {
+	for range f.files {
+		if s := f.files[f.turn]; s.tail != nil && !s.tail.dry && !s.waits() {
+			if l, err := s.next(); !errors.Is(err, io.EOF) {
+				return l, err
+			}
+		}
+		f.turn = (f.turn + 1) % len(f.files)
+	}
+	return line.Line{}, io.EOF
+}
