@@ -53,7 +53,9 @@ func (c *changes) mapTable(ctx context.Context, m *replication.TableMapEvent, ev
 	}
 	// The binlog does not tell MariaDB's JSON from text, nor UUID from BINARY. The catalog does, unless the column is gone by now.
 	now, err := describe(ctx, c.db, t.tableName)
+	fields := m.ColumnNameString()
 	if err == nil {
+		fields = c.fieldsFor(fields, now)
 		now.columns = append(now.columns, slices.DeleteFunc(t.columns, func(old *column) bool { return now.column(old.name) != nil })...)
 		*t = *now
 	} else if !broker.IsPermanent(err) {
@@ -61,7 +63,7 @@ func (c *changes) mapTable(ctx context.Context, m *replication.TableMapEvent, ev
 	}
 	l := &layout{table: t.String(), event: event, charsets: &c.charsets}
 	var names, key []string
-	for i, name := range m.ColumnNameString() {
+	for i, name := range fields {
 		if t.column(name) == nil && strings.HasPrefix(name, "DB_ROW_HASH_") { // MariaDB's hidden column for a long unique index
 			continue
 		}
@@ -72,11 +74,25 @@ func (c *changes) mapTable(ctx context.Context, m *replication.TableMapEvent, ev
 		names, l.columns = append(names, name), append(l.columns, column)
 	}
 	for _, i := range m.PrimaryKey {
-		key = append(key, string(m.ColumnName[i]))
+		key = append(key, fields[i])
 	}
 	l.shape = newShape(names, key, c.fields, slices.ContainsFunc(l.columns, func(c logged) bool { return c.kind == asJSON }))
 	c.log.layouts[t] = l
 	return nil
+}
+
+// fieldsFor returns the fields for the columns of an event. If the option fields already has the name that a later statement gives to a column,
+// the column has that name. Only the place of a column in the catalog tells that before the statement is read.
+func (c *changes) fieldsFor(logged []string, now *table) []string {
+	fields := slices.Clone(logged)
+	for i, name := range logged[:min(len(logged), len(now.columns))] {
+		later := now.columns[i].name
+		isAwaited := slices.Contains(c.fields, later) && !slices.Contains(logged, later)
+		if isGone := now.column(name) == nil; isGone && isAwaited && !slices.Contains(c.fields, name) {
+			fields[i] = later
+		}
+	}
+	return fields
 }
 
 // column describes a column of an event. known is that of the catalog with its name; nil: there is none.

@@ -371,7 +371,9 @@ func TestARenamedColumnMakesNoEvents(t *testing.T) {
 			payUntilNotified("status")
 			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
 			<-s.copy.ended
-			s.run(s.source, "UPDATE orders SET status = 'paid' WHERE id = 1; ALTER TABLE orders RENAME COLUMN status TO state")
+			before := notified()
+			touch := "UPDATE orders SET quantity = quantity + 1 WHERE id = " + before[len(before)-1]
+			s.run(s.source, "UPDATE orders SET status = 'paid' WHERE id = 1; "+touch+"; ALTER TABLE orders RENAME COLUMN status TO state; "+touch)
 			must(t, os.WriteFile(s.copy.file, fmt.Appendf(nil, payments, path, kind, s.source.url, "state"), 0o600))
 			s.copy.start(false)
 			<-s.copy.ended
@@ -379,8 +381,8 @@ func TestARenamedColumnMakesNoEvents(t *testing.T) {
 			s.copy.start(false)
 			s.untilLogged("loaded again")
 			payUntilNotified("state")
-			isBacklogNotified := slices.Contains(notified(), "1") || kind == mysql // see the limits
-			if !isBacklogNotified || slices.Contains(notified(), "2") {
+			since := notified()[len(before):]
+			if !slices.Contains(since, "1") || slices.Contains(since, "2") || slices.Contains(since, before[len(before)-1]) {
 				t.Errorf("the events are for the orders %v, want 1 and new ones", notified())
 			}
 		})

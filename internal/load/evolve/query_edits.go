@@ -84,6 +84,9 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 	if added := d.addedStage(o, n); added != "" {
 		return &difference{added, false}
 	}
+	if emitsChanges(n) {
+		d.upgrade(o, n).FollowRenames()
+	}
 	why, readable := d.upgrade(o, n).PlanTarget(d.hasNewTarget(o, n), o.Expired)
 	if why == "" && d.mayKeepObsoleteRows(o, n) {
 		why = "its result has changed, and its new target may be the former one, which would keep obsolete rows"

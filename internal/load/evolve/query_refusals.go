@@ -176,7 +176,8 @@ func (d *deciding) effectsOn(last *part, returns bool) effects {
 		changes := effects{
 			rebuild: "it emits no changes of that history, so those of a database since the former version has stopped are lost. " +
 				"Run the former version with --catch-up first; if a migration has changed types that it takes from the catalog, declare the former ones",
-			rename: "no change is lost, but the next change of each row has the former version's row as old, with null for a new field",
+			rename: "no change is lost, and the next change of each row has the former version's row as old. " +
+				"A field in place of another one counts as renamed, and has its values. Any other new field is null there",
 		}
 		if !onlyStoresItsTable(last) {
 			changes.rename = mixes("result") + ", also in the rows that changes emits later"

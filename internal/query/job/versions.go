@@ -224,6 +224,16 @@ func (u *Upgrade) PlanTarget(isNew, expired bool) (why string, continues bool) {
 	return "", true
 }
 
+// FollowRenames has a new column of the result replace the one from which it was renamed, so that the rename corrects no row. That is
+// for consumers that store no rows.
+func (u *Upgrade) FollowRenames() {
+	for _, rename := range u.Renames {
+		if column := u.To.Plan.Column(rename.To); column >= 0 && u.Result.From[column] < 0 {
+			u.Result.From[column] = u.From.Plan.Column(rename.From)
+		}
+	}
+}
+
 // Converts reports whether the stored values have to pass through Add and Finish. Otherwise the new version reads them as they are.
 func (u *Upgrade) Converts() bool {
 	return u.Moves || u.renumbered || u.Corrects || u.Fills || u.Result.Moves && u.From.Plan.Updating

@@ -18,7 +18,12 @@ type Edit struct {
 	Moves bool
 	// Output says why the same state gives other rows. CompareResults covers their columns.
 	Output []string
+	// Renames has the columns of a table that get the stored values of others, if the user accepts Changes.
+	Renames []Rename
 }
+
+// Rename has the former and the new name of a column.
+type Rename struct{ From, To string }
 
 // Layout has for each part of an operator's new entries its place in the stored ones; -1: it is null, or starts empty.
 type Layout struct {
@@ -178,10 +183,36 @@ func (c *comparing) rows(o, n *Node, input int, last bool) []int {
 			c.refuse(fmt.Sprintf("the %s has stored the column %s with another type or definition", n.Kind, column.Text))
 		default:
 			mayBeNull := last && n.Kind == Changes // no other state has to match its retractions
-			c.change(fmt.Sprintf("the %s has not stored the column %s", n.Kind, column.Text), mayBeNull)
+			what := fmt.Sprintf("the %s has not stored the column %s", n.Kind, column.Text)
+			if former := replacedBy(column, o.Rows[input], n.Rows[input]); former >= 0 && mayBeNull {
+				rename := Rename{From: o.Rows[input][former].Text, To: column.Text}
+				from[i], c.Renames = former, append(c.Renames, rename)
+				what = fmt.Sprintf("the %s has stored the column %s in place of %s", n.Kind, rename.From, rename.To)
+			}
+			c.change(what, mayBeNull)
 		}
 	}
 	return from
+}
+
+// replacedBy returns the place of the stored column that a new one replaces, as after a rename; -1: there is none. As many columns of its
+// type must be gone as are new, and these are paired in their order.
+func replacedBy(column Expr, stored, fresh []Expr) int {
+	onlyIn := func(list, other []Expr) (found []int) {
+		for i, e := range list {
+			hasItsName := func(kept Expr) bool { return kept.Text == e.Text }
+			if e.Form == column.Form && !slices.ContainsFunc(other, hasItsName) {
+				found = append(found, i)
+			}
+		}
+		return found
+	}
+	gone, added := onlyIn(stored, fresh), onlyIn(fresh, stored)
+	n := slices.IndexFunc(added, func(i int) bool { return fresh[i].ID == column.ID })
+	if column.Form == "" || len(gone) != len(added) || n < 0 {
+		return -1
+	}
+	return gone[n]
 }
 
 func (c *comparing) aggregates(o, n *Node) []int {

@@ -130,7 +130,7 @@ type Expr struct {
 	Text string `json:"text,omitempty"`
 	// Name is what the query calls an aggregate or a column of the result; "": nothing.
 	Name string `json:"name,omitempty"`
-	// Form is equal for aggregates whose accumulators have the same function and types.
+	// Form is equal for aggregates whose accumulators have the same function and types, and for the columns of a Changes that have the same type.
 	Form string `json:"form,omitempty"`
 }
 

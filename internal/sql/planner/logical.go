@@ -255,6 +255,13 @@ func (d *describing) operator(n *operator.Node, node *logical.Node, in []*column
 	if storesRows {
 		node.Rows = [][]logical.Expr{d.row(in)}
 	}
+	if node.Kind == logical.Changes && storesRows {
+		for i, c := range in {
+			if stored := &node.Rows[0][i]; stored.ID != "" {
+				stored.Form = c.typ.String()
+			}
+		}
+	}
 }
 
 // replacing returns the key by which a row of a lookup's table replaces another one. source may be nil.
