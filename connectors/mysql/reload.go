@@ -109,6 +109,7 @@ func (c *changes) emitReloadStep(unread []*table) bool {
 	if !isDue {
 		return false
 	}
+	step.Log(c.task)
 	source.Reloads = step.After
 	at := c.sent.with(source)
 	if at.table = c.tables[slices.Index(c.tableNames(), step.Table)].name; step.Operation == "" {

@@ -139,6 +139,16 @@ type Step struct {
 	After     Reloads // what the offset has from then on
 }
 
+// Log says when a mark and sweep begins and ends. In between, the changes that its snapshot has seen arrive a row at a time.
+func (s Step) Log(task *gstorm.TaskContext) {
+	switch s.Operation {
+	case rowkind.MarkRows:
+		task.Logger.Info("readers can see parts of transactions until the table is loaded", slog.String("table", s.Table))
+	case rowkind.SweepRows:
+		task.Logger.Info("the table is loaded", slog.String("table", s.Table))
+	}
+}
+
 // Next returns the step that is due. tables has all of the spout, parents first, and allRead says that their snapshots are complete.
 // Children are swept before the parents that they may reference.
 func (r Reloads) Next(tables []string, allRead bool) (step Step, isDue bool) {
