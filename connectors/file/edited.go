@@ -141,7 +141,7 @@ func (f *followed) hasExpectedName(e *entry, s *followedFile) bool {
 	}
 	found, missing := 0, 0
 	for _, other := range f.files {
-		switch isOfLog := other.logName() == e.logName() && !logname.IsDated(other.Name); {
+		switch isOfLog := other.isOfLog(e.logName()) && !logname.IsDated(other.Name); {
 		case !isOfLog:
 		case other.tail != nil && other.tail.content.truncated:
 			return false
@@ -154,10 +154,16 @@ func (f *followed) hasExpectedName(e *entry, s *followedFile) bool {
 		}
 	}
 	if wereAllEdited := found == 0 && missing > 1 && hasItsName; wereAllEdited { // or all were rotated away
-		read, err := f.placeInEdited(e, followedPlace{place: place{Line: s.Line + 1}}) // reading the file reports an error
-		return err == nil && read.Line == s.Line
+		return f.hasAsManyLines(e, s)
 	}
 	return found > 0
+}
+
+// hasAsManyLines reports whether an entry has exactly as many lines as were read of a file.
+func (f *followed) hasAsManyLines(e *entry, s *followedFile) bool {
+	lines := s.place().Line
+	read, err := f.placeInEdited(e, followedPlace{place: place{Line: lines + 1}}) // reading the file reports an error
+	return err == nil && read.Line == lines
 }
 
 // mayCopyAnother reports whether an entry has the first record of another file than s, as the copy of copytruncate has.
@@ -180,7 +186,7 @@ func (f *followed) isEditedBesideBackup(e *entry, s *followedFile) bool {
 		return false
 	}
 	if logname.IsBackup(s.currentName()) {
-		return f.resembles(e, s)
+		return f.resembles(e, s) || s.place().Line >= fewestEditedLines && f.hasAsManyLines(e, s)
 	}
 	read := s.place() // otherwise the file may have been rotated out of reach
 	return read.Fingerprint.strong() && e.hasEndingOf(read)
@@ -202,6 +208,18 @@ func (f *followed) beginsLike(e *entry, s *followedFile) bool {
 func (e *entry) hasBeginningOf(read fingerprint) bool {
 	same, _ := e.has(fingerprint{Length: fingerprintBytes, First: read.First, Last: read.First}) // reading the file reports an error
 	return same
+}
+
+// endsLike reports whether a file ends with the last KB of a fingerprint, or with that and a line break.
+func (e *entry) endsLike(read fingerprint) bool {
+	const longestBreak = len("\r\n")
+	end := e.textAt(max(0, e.info.Size()-int64(fingerprintBytes+longestBreak)), int64(fingerprintBytes+longestBreak))
+	for at := 0; at+fingerprintBytes <= len(end) && !e.compressed; at++ {
+		if crc32.ChecksumIEEE(end[at:at+fingerprintBytes]) == read.Last {
+			return true
+		}
+	}
+	return false
 }
 
 // endingBytes returns how many of the last bytes of a prefix recognize it after an edit of its first record.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -119,6 +120,35 @@ func TestAnEditOfARotatedFileIsNoticed(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestAnEditOfAllLinesIsNoticedBesideItsBackup(t *testing.T) {
+	inEachWay(t, "app.log", func(l *life, step func()) {
+		l.append()
+		step()
+		text := edited(l.text("app.log"), lineEdits["all lines"])
+		l.rename("app.log", "app.log.bak")
+		l.replace("app.log", text)
+		if step(); l.failed == nil || len(l.got) != len(l.want) {
+			l.Errorf("the error is %v, and %d of %d lines have come", l.failed, len(l.got), len(l.want))
+		}
+	})
+}
+
+func TestLinesThatAreDeletedFromARotatedFileAreNoticed(t *testing.T) {
+	inEachWay(t, "app.log", func(l *life, step func()) {
+		for range 8 {
+			l.append()
+		}
+		step()
+		l.rotate()
+		step()
+		lines := strings.SplitAfter(l.text("app.log.1"), "\n")
+		shortened := strings.Join(slices.Delete(lines, 12, len(lines)-13), "")
+		l.replace("app.log.1", shortened)
+		l.touch("app.log.1")
+		l.wantEditNoticed("app.log.1", step)
+	})
 }
 
 func TestAnEditOfARotatedFileIsNoticedAfterTheNextRotation(t *testing.T) {

@@ -135,7 +135,12 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 	}
 	state, _ := readRotationState(positions) // restore has checked it
 	f.listing.warnOfUnseenRotations(f.task, state)
-	return f.poll(first)
+	known := slices.DeleteFunc(slices.Clone(f.files), func(*followedFile) bool { return f.task.Tasks > 1 }) // other tasks find the rest
+	if err := f.poll(first); err != nil {
+		return err
+	}
+	f.listing.warnOfOutrunRotations(f.task, state, known)
+	return nil
 }
 
 // restore returns the files and tombstones of all tasks in some positions, and how the first poll treats other files.

@@ -170,7 +170,12 @@ func (f *followed) beginResent(e *entry) (bool, error) {
 // mayBeNamed reports whether an entry has the name of a file, or one that rotation or compression can have given it.
 func (p followedPlace) mayBeNamed(e *entry) bool {
 	hasItsName := logname.Uncompressed(filepath.Base(e.name)) == logname.Uncompressed(filepath.Base(p.Name))
-	return hasItsName || e.hasRotatedName() && e.logName() == p.logName()
+	return hasItsName || e.hasRotatedName() && p.isOfLog(e.logName())
+}
+
+// isOfLog reports whether the file has the name of a log, or one that rotation gives. The number in till1.log can be a part of either.
+func (p followedPlace) isOfLog(log string) bool {
+	return p.logName() == log || filepath.Clean(logname.Unrotated(p.Name)) == log
 }
 
 // logName returns the name that the file had before its rotation.
@@ -192,7 +197,8 @@ func (f *followed) isReturning(e *entry) bool {
 			return false
 		}
 		part, err := e.fingerprint() // reading the file reports an error
-		return err == nil && s.place().Fingerprint.extends(part)
+		read := s.place().Fingerprint
+		return err == nil && read.extends(part) && !e.endsLike(read)
 	})
 }
 
@@ -221,6 +227,27 @@ func (l listing) warnOfUnseenRotations(task *gstorm.TaskContext, last rotationSt
 		if isReplaced && !slices.ContainsFunc(l.entries, isRotatedFile) {
 			task.Logger.Warn("a log was replaced since the last run, and no rotated file is found, so its lines in between are missing: "+
 				"if it is rotated to another directory or name, add a pattern for that to the option path. gstorm reads gzip and zstd, and no other compression", slog.String("file", e.name))
+		}
+	}
+}
+
+// warnOfOutrunRotations names the logs that were empty at the last run, and have been rotated at least as often since as their files are kept.
+// No offset tells whether the oldest file that is left was that empty one. known are the files of the last run, after they were looked for.
+func (l listing) warnOfOutrunRotations(task *gstorm.TaskContext, last rotationState, known []*followedFile) {
+	for log, was := range last.Empty {
+		log = filepath.Clean(log)
+		former := slices.DeleteFunc(slices.Clone(known), func(s *followedFile) bool { return !s.isOfLog(log) || s.isTombstone() })
+		if len(former) == 0 || slices.ContainsFunc(former, func(s *followedFile) bool { return s.entry != nil }) {
+			continue
+		}
+		rotated := slices.DeleteFunc(slices.Clone(l.entries), func(e *entry) bool { return e.logName() != log || !e.hasRotatedName() })
+		if keepsOneFile := len(rotated) < 2; keepsOneFile { // each rotation removes all that were known
+			continue
+		}
+		oldest := slices.MinFunc(rotated, func(a, b *entry) int { return logname.Compare(a.age(false), b.age(false)) })
+		if wasTheEmptyOne := idOf(oldest.info).inode == was.Inode && !oldest.compressed; !wasTheEmptyOne {
+			task.Logger.Warn("all rotated files that the last run has seen are gone, so lines before the oldest one that is left may be missing: run the job more often, or keep more files",
+				slog.String("log", log), slog.String("oldest", oldest.name))
 		}
 	}
 }

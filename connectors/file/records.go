@@ -78,7 +78,11 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 				err = errors.New("option follow can't be used with standard input")
 			}
 		}
-		made, unfit := reload.Wrap(v, catalog.Made{Outline: outline, NewSpout: spout}, tableSource(v, spoutOf))
+		table := tableSource(v, spoutOf)
+		if d.Name == "csv" { // SQL sets the option header by what the file has now
+			table.HasHeader = func(path string) (has, isKnown bool) { return hasHeader(path, limits) }
+		}
+		made, unfit := reload.Wrap(v, catalog.Made{Outline: outline, NewSpout: spout}, table)
 		return made, errors.Join(wrong, mistakes, invalid, err, unfit)
 	}
 	return d
@@ -105,3 +109,17 @@ func tableSource(v catalog.Values, spoutOf func(catalog.Values) func() gstorm.Sp
 
 // isCutOff reports whether the error of a record says that the end of its file is missing.
 func isCutOff(err error) bool { return errors.Is(err, errDamaged) || errors.Is(err, line.ErrOpenList) }
+
+// hasHeader is reload.Source.HasHeader.
+func hasHeader(path string, l line.Limits) (has, isKnown bool) {
+	t, err := newTail(path, l.OfFiles().Small())
+	if err != nil { // reading the file reports it
+		return false, false
+	}
+	defer func() { _ = t.close() }() // it was only read
+	first, err := t.last()
+	if err != nil {
+		return false, false
+	}
+	return first.Number > 1, first.Number == 1 || first.Err == nil
+}

@@ -187,6 +187,7 @@ func (r *renaming) resolve() (err error) {
 	if err := search.find(first); err != nil {
 		return err
 	}
+	search.listing.warnOfOutrunRotations(search.task, r.state, slices.Collect(maps.Keys(before)))
 	for _, e := range search.listing.entries {
 		if r.logs[e.logName()] {
 			r.found[e.name] = e

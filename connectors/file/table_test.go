@@ -391,3 +391,19 @@ func liveRandomly(t *testing.T, j *tableJob, r *rand.Rand) {
 		}
 	}
 }
+
+func TestExportWithAnotherHeaderIsNotReadByPosition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j := newTableJob(t, map[string]any{"header": true})
+		j.write("id,plan\n1,free\n")
+		j.settle()
+		j.checkpoint()
+		j.kill()
+		j.options["header"] = false // as SQL does for such a file
+		j.write("Tarif,Nummer\nfree,1\n")
+		j.want(j.settle())
+		if !strings.Contains(fmt.Sprint(j.losses), "does not name the declared columns") {
+			t.Errorf("the spout has reported %v", j.losses)
+		}
+	})
+}

@@ -39,6 +39,8 @@ type Source struct {
 	IsLog func() bool
 	// IsEmpty reports whether a file has no content, not even a header; nil: IsDamage covers that.
 	IsEmpty func(path string) bool
+	// HasHeader reports whether a file begins with a header. That is only known if it has a valid row. nil: the format has none.
+	HasHeader func(path string) (has, isKnown bool)
 	// IsDamage reports whether an error about the input says that the rest of a file can't be read; nil: none does.
 	IsDamage func(error) bool
 }
@@ -123,6 +125,14 @@ type table struct {
 
 func (t *table) isLog() bool { return t.IsLog != nil && t.IsLog() }
 
+// hasHeader reports whether one of some files is known to have a header, or with want false to lack one.
+func (t *table) hasHeader(paths []string, want bool) bool {
+	return t.HasHeader != nil && slices.ContainsFunc(paths, func(path string) bool {
+		has, isKnown := t.HasHeader(path)
+		return isKnown && has == want
+	})
+}
+
 // usualReader returns the spout that the options describe.
 func (t *table) usualReader() gstorm.Spout {
 	if t.Follow != nil {
@@ -147,6 +157,8 @@ type header struct {
 	Stale bool `json:"stale,omitempty"`
 	// EndsWithBreak says that the writer of the files is known to end them with a line break.
 	EndsWithBreak bool `json:"ends_with_break,omitempty"`
+	// HasHeader says that the files had a header.
+	HasHeader bool `json:"has_header,omitempty"`
 }
 
 func headerOf(v catalog.Values) header {

@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"bytes"
 	"fmt"
 	"hash/crc32"
 	"os"
@@ -80,9 +81,10 @@ func endsWithOther(path, ends string) bool {
 	if err != nil {
 		return false
 	}
-	last := make([]byte, 1)
-	_, err = file.ReadAt(last, info.Size()-1)
-	return err == nil && strings.IndexByte(ends, last[0]) < 0
+	tail := make([]byte, min(info.Size(), 2))
+	_, err = file.ReadAt(tail, info.Size()-int64(len(tail)))
+	tail = bytes.TrimSuffix(tail, []byte{0}) // the second half of a character in UTF-16
+	return err == nil && len(tail) > 0 && strings.IndexByte(ends, tail[len(tail)-1]) < 0
 }
 
 // EmptyError returns the error for the file of a table that has no content.

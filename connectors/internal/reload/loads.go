@@ -81,7 +81,7 @@ func (s *spout) chooseLoad() error {
 // currentHeader returns the header of digests that agree with the offsets.
 func (s *spout) currentHeader() header {
 	h := s.header
-	h.EndsWithBreak = s.stored.EndsWithBreak
+	h.EndsWithBreak, h.HasHeader = s.stored.EndsWithBreak, s.stored.HasHeader
 	if s.Follow == nil { // a follower notices a file that is gone
 		h.Files = s.watch.current.names()
 	}
@@ -93,6 +93,7 @@ func (s *spout) resume() error {
 	s.stored = s.currentHeader()
 	s.stored.Initial = s.Files == nil
 	s.stored.EndsWithBreak = s.stored.EndsWithBreak || s.watch.current.endsWithBreak()
+	s.noteHeader(s.watch.current)
 	s.watch.tried = s.watch.current
 	return s.interrupted(s.open(s.usualReader(), passing, s.currentOffsets()))
 }
@@ -279,12 +280,37 @@ func (s *spout) incompleteness() error {
 		return fmt.Errorf("all of its %d records are invalid or lack their key", s.load.records)
 	case s.load.records > 0 && s.lostKeyPart() >= 0:
 		return fmt.Errorf("all of its %d records lack the field %s of their key", s.load.records, s.keyNames[s.lostKeyPart()])
+	case s.stored.HasHeader && s.hasHeader(files, false) && !s.acceptsLoss():
+		return errors.New("its first line does not name the declared columns, as that of the last export did. --accept-loss reads them by position")
 	case s.load.lastBadIn != "" && endsWithinLine(s.load.lastBadIn):
 		return fmt.Errorf("%s ends within an invalid record, as after an interrupted export", s.load.lastBadIn)
 	case s.seemsCutInLastCell():
 		return fmt.Errorf("%s lacks rows, and ends within a changed one, as after an interrupted export; if it is complete, add a line break at its end", s.file)
 	}
 	return nil
+}
+
+func (s *spout) acceptsLoss() bool {
+	accepted, _ := s.task.Config[gstorm.AcceptLoss].(bool)
+	return accepted
+}
+
+// noteHeader records whether the files whose rows the consumers get have a header.
+func (s *spout) noteHeader(files version) {
+	s.stored.HasHeader = (s.stored.HasHeader || s.hasHeader(files.paths, true)) && !s.hasHeader(files.paths, false)
+}
+
+// warnOfShrinking names a load that leaves far fewer rows, because an export that breaks off after a whole row looks like that.
+func (s *spout) warnOfShrinking(inserts, deletes int) {
+	const fewestRows, share = 10, 4
+	before, lost := s.digests.rows.Len(), deletes-inserts
+	switch {
+	case deletes > 0 && s.load.keyParts == 0:
+		s.task.Logger.Warn("the table has no rows any more, so all that it had are deleted: if its export has failed, the next one brings them back")
+	case s.Files != nil && lost >= fewestRows && lost*share >= before:
+		s.task.Logger.Warn("the file has far fewer rows than before, and the others are deleted. If its export broke off, the next one brings them back: "+
+			"to prevent that, export to another name, and rename the file when it is complete", slog.Int("rows", before-lost), slog.Int("before", before))
+	}
 }
 
 // seemsCutInLastCell reports whether a load ends with a record that is valid, but is probably only the beginning of its line.
@@ -309,8 +335,7 @@ func (s *spout) beginEmitting() error {
 	d.keepDoubtful()
 	s.load.updateAs = rowkind.ReloadUpdate
 	if err := s.unapplied(); err != nil {
-		accepted, _ := s.task.Config[gstorm.AcceptLoss].(bool)
-		if stops := s.Files != nil && !s.loaded && !accepted; stops { // a run that is live, or that only finds a database changed, has to go on
+		if stops := s.Files != nil && !s.loaded && !s.acceptsLoss(); stops { // a run that is live, or that only finds a database changed, has to go on
 			return &history.ChangedError{Cause: fmt.Errorf("%w. --accept-loss continues without these changes", err), Repair: s.repair()}
 		}
 		s.out.Lost(fmt.Errorf("%w. To compute the results again, add %s", err, s.repair()))
@@ -320,9 +345,7 @@ func (s *spout) beginEmitting() error {
 		s.restartBlindly()
 	} else if inserts := d.differing.Len() - d.updates; s.replay == nil && inserts+d.updates+d.deletes() > 0 {
 		s.task.Logger.Info("the table was loaded again", slog.Int("new", inserts), slog.Int("changed", d.updates), slog.Int("deleted", d.deletes()))
-		if isEmptied := d.deletes() > 0 && s.load.keyParts == 0; isEmptied {
-			s.task.Logger.Warn("the table has no rows any more, so all that it had are deleted: if its export has failed, the next one brings them back")
-		}
+		s.warnOfShrinking(inserts, d.deletes())
 	}
 	d.forgetBad()
 	s.markStale()
@@ -410,6 +433,7 @@ func (s *spout) endEmitting() error {
 	}
 	s.isBlind, s.stored = false, s.currentHeader()
 	s.stored.EndsWithBreak = s.watch.tried.endsWithBreak()
+	s.noteHeader(s.watch.tried)
 	s.finishLoad()
 	switch {
 	case s.replay != nil:
