@@ -70,9 +70,13 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	for _, name := range request.Tables {
 		named = append(named, c.table(c.db.nameOf(name)))
 	}
+	policy := capture.PolicyOf(c.task, c.values)
+	isSuccessor := len(c.segments(c.tables[0])) == 0 && source.Scope.Succeeds(c.values, policy)
+	if isSuccessor {
+		named = c.tables
+	}
 	again := capture.WithReferencing(named, c.tables, capture.LinkNamesakes(c.tables, parents, bareName))
 	next := sourceState{Requests: request.Record(source.Requests), Replicated: source.Replicated, Columns: map[string]columnTypes{}}
-	policy := capture.PolicyOf(c.task, c.values)
 	if policy.Skips && len(again) > 0 {
 		c.task.Logger.Info("the spout continues without a new snapshot, because it emits only new changes")
 		c.acceptsGaps, again = true, nil
@@ -82,7 +86,9 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	var segments []segment // a table that is no longer read gets a new snapshot if it is added again
 	for _, t := range c.tables {
 		name, renewed := t.String(), slices.Contains(again, t)
-		if renewed {
+		if isSuccessor {
+			capture.LogReload(c.task, c.listed[t], "the spout has read another table before")
+		} else if renewed {
 			c.task.Logger.Info("the table gets a new snapshot, because --resnapshot names it, a table that it references, or one of the same name", "table", c.listed[t])
 		} else if !slices.Contains(truncates, name) {
 			segments = append(segments, c.segments(t)...)
@@ -90,7 +96,7 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 		if awaitsTruncate := slices.Contains(source.Truncate, name) || slices.Contains(truncates, name); awaitsTruncate || renewed && !sweeps {
 			next.Truncate, reloads = append(next.Truncate, name), reloads.Without(name)
 		} else if renewed {
-			reloads = reloads.Start(name, true, !c.hasWholeSnapshot(t))
+			reloads = reloads.Start(name, true, !c.hasWholeSnapshot(t) && !isSuccessor)
 		}
 		if renewed || slices.Contains(source.Resnapshot, name) {
 			next.Resnapshot = append(next.Resnapshot, name)

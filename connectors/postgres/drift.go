@@ -72,7 +72,8 @@ func (c *changes) lostLog(ctx context.Context, was, now *shape, p part) (bool, e
 		before := was.column(a.Name)
 		return before == nil || before.Altered != a.Altered
 	})
-	if old.File == p.File || altered {
+	mayHaveDroppedIt := now.lostColumnOf(was) || now.lostColumnBetween(was.Numbered, now.Numbered+1) // the column whose change has rewritten the table
+	if old.File == p.File || altered || mayHaveDroppedIt {
 		return false, nil
 	}
 	return now.wasUnlogged(ctx, c.db, p)
@@ -88,6 +89,9 @@ func (c *changes) emits(column string) bool {
 	fields := c.values.Texts("fields")
 	return len(fields) == 0 || slices.Contains(fields, column)
 }
+
+// renamedLabel ends the cause of a drift after which the rows mean what they did.
+const renamedLabel = "has an enum whose value was renamed"
 
 // columnDrift compares the emitted columns.
 func (c *changes) columnDrift(ctx context.Context, was, now *shape) (string, error) {
@@ -122,7 +126,7 @@ func (c *changes) columnDrift(ctx context.Context, was, now *shape) (string, err
 		case !widens(*old, a):
 			what, rows = "was converted to another type", "true"
 		case slices.ContainsFunc(old.Labels, func(label string) bool { return !slices.Contains(a.Labels, label) }) && old.Type == a.Type:
-			what = "has an enum whose value was renamed"
+			what = renamedLabel
 		case rewritten && old.Altered != a.Altered && (c.refreshesFreely(now) || !retypedBy(was, now, a.Altered)): // a widening can have a USING
 			what, rows = "was rewritten by ALTER TABLE", fmt.Sprintf("xmin = '%d'::xid", a.Altered)
 		}

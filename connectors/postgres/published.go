@@ -161,7 +161,7 @@ func (c *changes) checkSent(p *published) error {
 	}
 	p.checked = true
 	if name := c.renamedUnseen(p); name != "" {
-		cause := "the column " + name + " was added, and then renamed or replaced"
+		cause := "the column " + name + " has had its name only for a while"
 		if !c.policy().Automatic {
 			return capture.Stop(c.task, cause, p.root.listed)
 		}
@@ -179,12 +179,13 @@ func (c *changes) checkSent(p *published) error {
 	return nil
 }
 
-// renamedUnseen returns a column of the changes that no shape has had, if the table has a later one that they lack; "": there is none.
+// renamedUnseen returns a column of the changes that no shape has had, if the table has one that they lack; "": there is none.
 func (c *changes) renamedUnseen(p *published) string {
 	s, sent := c.source.shape(p.root), namesOf(p.columns)
 	unknown := slices.IndexFunc(sent, func(name string) bool { return s.column(name) == nil })
 	successor := slices.ContainsFunc(s.Columns, func(a attribute) bool {
-		return !a.Dropped && !a.Generated && a.Since >= c.begun.FinalLSN && c.emits(a.Name) && !slices.Contains(sent, a.Name)
+		mayBeIt := a.Since >= c.begun.FinalLSN || !c.values.Has("fields") // as when a rename is rolled back; checkSent stops for one of fields
+		return !a.Dropped && !a.Generated && mayBeIt && c.emits(a.Name) && !slices.Contains(sent, a.Name)
 	})
 	if unknown < 0 || !successor || !c.snapshots() {
 		return ""

@@ -2,7 +2,9 @@ package postgres
 
 import (
 	"context"
+	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/gstorm/gstorm/connectors/broker"
@@ -91,17 +93,26 @@ func (c *changes) swapped(ctx context.Context) (tables []*relation, err error) {
 }
 
 // startReload adds the reload of a table to a source that is about to replace c.source. The table's snapshot starts at its first row.
-func (c *changes) startReload(next *source, table *relation, sweeps bool) {
-	isFirst := c.source.shape(table) == nil || c.isUnread(table) || c.source.Scope.WidensTable(c.values)
-	next.Reloads = next.Reloads.Start(table.name, sweeps, isFirst)
+func (c *changes) startReload(next *source, table *relation, v verdict) {
+	hasNoRowsYet := (c.source.shape(table) == nil || c.isUnread(table)) && !c.isSuccessor(table)
+	onlyRelabels := strings.HasSuffix(v.cause, renamedLabel) && capture.FeedsTable(c.values)
+	if onlyRelabels {
+		c.task.Logger.Warn("changes from before this load can have the enum's former value, so a condition after the step changes has to accept both values", slog.String("table", table.listed))
+	}
+	next.Reloads = next.Reloads.Start(table.name, v.remedy == sweep, hasNoRowsYet || onlyRelabels || c.source.Scope.WidensTable(c.values))
 	c.sent.segments = &segments{slices.DeleteFunc(slices.Clone(c.sent.segments.all()), func(s segment) bool { return s.Table == table.name })}
+}
+
+// isSuccessor reports whether a table is new to the spout, and takes the place of the one whose rows its consumers have.
+func (c *changes) isSuccessor(table *relation) bool {
+	return c.source.shape(table) == nil && c.source.Scope.Succeeds(c.values, c.policy())
 }
 
 // reloadNow starts the reload of a table while the spout is connected.
 func (c *changes) reloadNow(table *relation, v verdict) {
 	capture.LogReload(c.task, table.listed, v.cause)
 	next := *c.source
-	c.startReload(&next, table, v.remedy == sweep)
+	c.startReload(&next, table, v)
 	c.source = &next
 }
 

@@ -49,6 +49,9 @@ func (c *changes) resume(ctx context.Context) error {
 	}
 	request := capture.Requested(c.task, c.values.Texts("tables"), c.source.Requests)
 	named := slices.DeleteFunc(slices.Clone(c.tables), func(table *relation) bool { return !slices.Contains(request.Tables, table.listed) })
+	if c.isSuccessor(c.tables[0]) {
+		named = c.tables
+	}
 	swapped, err := c.swapped(ctx)
 	if err != nil {
 		return err
@@ -121,10 +124,10 @@ func (c *changes) resume(ctx context.Context) error {
 			next.Reloads = next.Reloads.Without(table.name)
 		case isRenewed:
 			next.Tables[i].Resnapshot = true
-			c.startReload(&next, table, true)
+			c.startReload(&next, table, verdict{remedy: sweep})
 		case verdicts[i].reloads():
 			capture.LogReload(c.task, table.listed, verdicts[i].cause)
-			c.startReload(&next, table, verdicts[i].remedy == sweep)
+			c.startReload(&next, table, verdicts[i])
 		}
 	}
 	capture.WarnOfNamesakes(c.task, c.tables, bareName)

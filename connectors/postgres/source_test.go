@@ -189,7 +189,7 @@ func testDrift(t *testing.T, s connectortest.Server) {
 		{plainTable, "ALTER PUBLICATION SELF SET (publish = 'insert, update')", "no longer has the operation delete"},
 		{plainTable, "DROP PUBLICATION SELF; DELETE FROM t; CREATE PUBLICATION SELF FOR TABLE t", "--resnapshot t"},
 		{plainTable, "ALTER TABLE t RENAME v TO w", "v was renamed to w"},
-		{plainTable, "ALTER TABLE t ADD x int; UPDATE t SET x = 1; ALTER TABLE t RENAME x TO y", "x was added, and then renamed"},
+		{plainTable, "ALTER TABLE t ADD x int; UPDATE t SET x = 1; ALTER TABLE t RENAME x TO y", "x has had its name only"},
 		{plainTable, "ALTER TABLE t ADD x int; UPDATE t SET x = 1; ALTER TABLE t DROP x, ADD x int", "x may have been dropped and added again"},
 		{plainTable, "ALTER TABLE t ADD w int DEFAULT 1", "w was added with a default"},
 		{plainTable, "ALTER TABLE t ADD s serial", "s was added with a default"},

@@ -1,6 +1,7 @@
 package copies
 
 import (
+	"cmp"
 	"database/sql"
 	"fmt"
 	"math/rand/v2"
@@ -338,61 +339,61 @@ const payments = `from gostorm import Builtin, Topology, table
 
 
 def notify(old, new):
-    if new and new["%[4]s"] == "paid" and not (old and old["%[4]s"] == "paid"):
+    if new and new["status"] == "paid" and not (old and old["status"] == "paid"):
         with open(%[1]q, "a") as sent:
             print(new["id"], file=sent)
 
 
 class Shop(Topology):
-    orders = table(Builtin.spec("%[2]s_changes", url=%[3]q, tables="orders", types={"id": int, "%[4]s": str}, fields=["id", "%[4]s"]), key="id")
+    orders = table(Builtin.spec("%[2]s_changes", url=%[3]q, tables="orders", types={"id": int, "status": str, "quantity": int}, fields=["id", "status", "quantity"]), key="id")
     orders.changes().peek(notify)
 `
 
 var advisedRename = regexp.MustCompile(`--rename-state ([\w.=]+)`)
 
-func TestARenamedColumnMakesNoEvents(t *testing.T) {
+func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 	harness.Slow(t, "half a minute")
 	for _, kind := range []string{postgres, mysql} {
-		t.Run(kind, func(t *testing.T) {
-			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "sent")
-			notified := func() []string {
-				text, _ := os.ReadFile(path) // it may not exist yet
-				return strings.Fields(string(text))
-			}
-			payUntilNotified := func(column string) {
-				first := s.orders + 1
+		server := startServer(t, kind)
+		for name, c := range map[string]struct{ postgres, mysql, from, to, table, column string }{
+			"column": {"ALTER TABLE orders RENAME COLUMN status TO state", "", `"status"`, `"state"`, "orders", "state"},
+			"table":  {"ALTER TABLE orders RENAME TO sales", "", `tables="orders"`, `tables="sales"`, "sales", "status"},
+			"type":   {"ALTER TABLE orders ALTER quantity TYPE text", "ALTER TABLE orders MODIFY quantity text", `"quantity": int`, `"quantity": str`, "orders", "status"},
+		} {
+			t.Run(kind+"/"+name, func(t *testing.T) {
+				s, path := newShop(t, server, nil), filepath.Join(t.TempDir(), "sent")
+				notified := func() []string {
+					text, _ := os.ReadFile(path) // it may not exist yet
+					return strings.Fields(string(text))
+				}
+				job := fmt.Sprintf(payments, path, kind, s.source.url)
+				s.copy = s.newJob("shop.py", job)
 				s.until(func() string { // a snapshot makes no events
 					s.order()
-					s.exec(s.source, "UPDATE orders SET %s = 'paid' WHERE id = %d", column, s.orders)
-					return map[bool]string{false: "no event"}[slices.ContainsFunc(notified(), func(id string) bool { return number(t, id) >= first })]
+					s.exec(s.source, "UPDATE orders SET status = 'paid' WHERE id = %d", s.orders)
+					return map[bool]string{false: "no event"}[slices.Contains(notified(), strconv.Itoa(s.orders))]
 				})
-			}
-			s.copy = s.newJob("shop.py", fmt.Sprintf(payments, path, kind, s.source.url, "status"))
-			payUntilNotified("status")
-			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
-			<-s.copy.ended
-			before := notified()
-			touch := "UPDATE orders SET quantity = quantity + 1 WHERE id = " + before[len(before)-1]
-			s.run(s.source, "UPDATE orders SET status = 'paid' WHERE id = 1; "+touch+"; ALTER TABLE orders RENAME COLUMN status TO state; "+touch)
-			must(t, os.WriteFile(s.copy.file, fmt.Appendf(nil, payments, path, kind, s.source.url, "state"), 0o600))
-			s.copy.start(false)
-			<-s.copy.ended
-			s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
-			s.copy.start(false)
-			s.untilLogged("loaded again")
-			payUntilNotified("state")
-			since := notified()[len(before):]
-			if !slices.Contains(since, "1") || slices.Contains(since, "2") || slices.Contains(since, before[len(before)-1]) {
-				t.Errorf("the events are for the orders %v, want 1 and new ones", notified())
-			}
-		})
+				must(t, s.copy.cmd.Process.Signal(os.Interrupt))
+				<-s.copy.ended
+				before := len(notified())
+				s.run(s.source, fmt.Sprintf("UPDATE orders SET status = 'paid' WHERE id = 1; UPDATE orders SET quantity = 9 WHERE id = %d", s.orders))
+				s.run(s.source, s.dialect(c.postgres, cmp.Or(c.mysql, c.postgres)))
+				s.exec(s.source, "UPDATE %s SET quantity = '8' WHERE id = %d", c.table, s.orders)
+				must(t, os.WriteFile(s.copy.file, []byte(strings.ReplaceAll(job, c.from, c.to)), 0o600))
+				if s.copy.start(false); name != "table" {
+					<-s.copy.ended
+					s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
+					s.copy.start(false)
+				}
+				s.until(func() string { return map[bool]string{false: "no event"}[len(notified()) > before] })
+				s.exec(s.source, "INSERT INTO %s (id, customer_id, %s) VALUES (9000, 1, 'paid')", c.table, c.column)
+				s.until(func() string { return map[bool]string{false: "no event"}[slices.Contains(notified()[before:], "9000")] })
+				if since := notified()[before:]; !slices.Equal(since, []string{"1", "9000"}) {
+					t.Errorf("the events are for the orders %v, want 1 and 9000", since)
+				}
+			})
+		}
 	}
-}
-
-func number(t *testing.T, text string) int {
-	n, err := strconv.Atoi(text)
-	must(t, err)
-	return n
 }
 
 func TestAQueryHasOneSlotAndNamesWhatItRoundsOrDrops(t *testing.T) {

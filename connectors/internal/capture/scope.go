@@ -6,6 +6,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
@@ -14,6 +15,8 @@ type Scope struct {
 	Fields []string `json:"fields,omitempty"` // the option fields; nil: all columns
 	Tables []string `json:"tables,omitempty"` // the option tables
 	Former []string `json:"former,omitempty"` // the tables that the option no longer has
+	// Types is the option types, if the spout feeds a table of a query; nil: it is not known.
+	Types gstorm.Types `json:"types,omitempty"`
 }
 
 // Next returns the scope of a spout with some options. With start: first, it warns of edits that leave a copy behind, except for the tables
@@ -21,15 +24,20 @@ type Scope struct {
 func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []string) Scope {
 	next := Scope{Fields: v.Texts("fields"), Tables: v.Texts("tables")}
 	next.Former = without(slices.Concat(s.Former, s.Tables), next.Tables)
+	if FeedsTable(v) {
+		next.Types = typed.InOption(v[gstorm.TypesOption])
+	}
 	if v.Text("start") != "first" {
 		return next
 	}
-	widensCopy := s.widens(v) && !feedsTable(v) // the edit of a query is checked instead
+	widensCopy := s.widens(v) && !FeedsTable(v) // the edit of a query is checked instead
 	for _, table := range without(next.Tables, resnapshot) {
 		fix := slog.String("fix", "--resnapshot "+shellWord(table))
 		switch {
 		case slices.Contains(s.Former, table):
 			task.Logger.Warn("the table is captured again, and a copy keeps the rows that were deleted in between", slog.String("table", table), fix)
+		case s.replacesTable(v) && !slices.Contains(v.Texts("metadata"), "table"):
+			task.Logger.Warn("the spout has read another table before, and a copy keeps the rows that this one lacks", slog.String("table", table), fix)
 		case widensCopy && slices.Contains(s.Tables, table):
 			task.Logger.Warn("the option fields has new columns, which the rows that were emitted before lack", slog.String("table", table), fix)
 		}
@@ -37,16 +45,39 @@ func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []str
 	return next
 }
 
-// WidensTable reports whether a spout with some options feeds a table of a query, and has new fields. That table has null for them, so the
-// rows of a refresh would differ from it although nothing has happened, as after the rename of a column.
-func (s Scope) WidensTable(v catalog.Values) bool { return s.widens(v) && feedsTable(v) }
+// WidensTable reports whether a spout with some options feeds a table of a query, and has new fields or other types. That table has null for them,
+// so the rows of a refresh would differ from it although nothing has happened.
+func (s Scope) WidensTable(v catalog.Values) bool {
+	return (s.widens(v) || s.retypes(v)) && FeedsTable(v)
+}
+
+// Succeeds reports whether the table of a query has the rows of another table than its spout reads now, as after a rename. A mark and sweep
+// then brings the differences.
+func (s Scope) Succeeds(v catalog.Values, p Policy) bool {
+	return s.replacesTable(v) && FeedsTable(v) && p.Sweeps && p.Automatic
+}
+
+func (s Scope) replacesTable(v catalog.Values) bool {
+	tables := v.Texts("tables")
+	return len(s.Tables) == 1 && len(tables) == 1 && s.Tables[0] != tables[0]
+}
+
+func (s Scope) retypes(v catalog.Values) bool {
+	for field, now := range typed.InOption(v[gstorm.TypesOption]) {
+		if was, isKnown := s.Types[field]; isKnown && was != now {
+			return true
+		}
+	}
+	return false
+}
 
 func (s Scope) widens(v catalog.Values) bool {
 	fields := v.Texts("fields")
 	return len(s.Fields) > 0 && (len(fields) == 0 || len(without(fields, s.Fields)) > 0)
 }
 
-func feedsTable(v catalog.Values) bool {
+// FeedsTable reports whether a spout with some options is the source of a table of a query.
+func FeedsTable(v catalog.Values) bool {
 	return slices.Contains(v.Texts("metadata"), rowkind.UnchangedColumns)
 }
 

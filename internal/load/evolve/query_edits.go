@@ -84,8 +84,10 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 	if added := d.addedStage(o, n); added != "" {
 		return &difference{added, false}
 	}
-	if emitsChanges(n) {
-		d.upgrade(o, n).FollowRenames()
+	if u := d.upgrade(o, n); emitsChanges(n) {
+		u.FollowColumns()
+	} else if u.Retyped != nil { // its target would get null in place of their values
+		return &difference{differs.what, false}
 	}
 	why, readable := d.upgrade(o, n).PlanTarget(d.hasNewTarget(o, n), o.Expired)
 	if why == "" && d.mayKeepObsoleteRows(o, n) {

@@ -175,9 +175,9 @@ func (d *deciding) effectsOn(last *part, returns bool) effects {
 	case emitsChanges(last):
 		changes := effects{
 			rebuild: "it emits no changes of that history, so those of a database since the former version has stopped are lost. " +
-				"Run the former version with --catch-up first; if a migration has changed types that it takes from the catalog, declare the former ones",
+				"Run the former version with --catch-up first",
 			rename: "no change is lost, and the next change of each row has the former version's row as old. " +
-				"A field in place of another one counts as renamed, and has its values. Any other new field is null there",
+				"A field in place of another one counts as renamed, and has its values. Any other new field, and one with another type, is null there",
 		}
 		if !onlyStoresItsTable(last) {
 			changes.rename = mixes("result") + ", also in the rows that changes emits later"

@@ -224,9 +224,13 @@ func (u *Upgrade) PlanTarget(isNew, expired bool) (why string, continues bool) {
 	return "", true
 }
 
-// FollowRenames has a new column of the result replace the one from which it was renamed, so that the rename corrects no row. That is
-// for consumers that store no rows.
-func (u *Upgrade) FollowRenames() {
+// FollowColumns has the renamed and the retyped columns of a table correct no row of the result. That is for consumers that store no rows.
+func (u *Upgrade) FollowColumns() {
+	for _, name := range u.Retyped {
+		if column := u.To.Plan.Column(name); column >= 0 {
+			u.Result.From[column] = -1
+		}
+	}
 	for _, rename := range u.Renames {
 		if column := u.To.Plan.Column(rename.To); column >= 0 && u.Result.From[column] < 0 {
 			u.Result.From[column] = u.From.Plan.Column(rename.From)

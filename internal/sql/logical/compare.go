@@ -20,6 +20,8 @@ type Edit struct {
 	Output []string
 	// Renames has the columns of a table that get the stored values of others, if the user accepts Changes.
 	Renames []Rename
+	// Retyped has the columns of a table that then lose their stored values, because they have another type.
+	Retyped []string
 }
 
 // Rename has the former and the new name of a column.
@@ -176,13 +178,14 @@ func (c *comparing) storage(o, n *Node, last bool) {
 
 func (c *comparing) rows(o, n *Node, input int, last bool) []int {
 	from := places(o.Rows[input], n.Rows[input])
+	mayBeNull := last && n.Kind == Changes // no other state has to match its retractions
 	for i, column := range n.Rows[input] {
 		switch {
 		case from[i] >= 0 || column.ID == "" || n.KeysOnly && o.KeysOnly:
 		case slices.ContainsFunc(o.Rows[input], func(e Expr) bool { return e.Text == column.Text }):
-			c.refuse(fmt.Sprintf("the %s has stored the column %s with another type or definition", n.Kind, column.Text))
+			c.Retyped = append(c.Retyped, column.Text)
+			c.change(fmt.Sprintf("the %s has stored the column %s with another type or definition", n.Kind, column.Text), mayBeNull)
 		default:
-			mayBeNull := last && n.Kind == Changes // no other state has to match its retractions
 			what := fmt.Sprintf("the %s has not stored the column %s", n.Kind, column.Text)
 			if former := replacedBy(column, o.Rows[input], n.Rows[input]); former >= 0 && mayBeNull {
 				rename := Rename{From: o.Rows[input][former].Text, To: column.Text}
