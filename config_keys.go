@@ -226,6 +226,10 @@ const (
 	First = "gstorm.first"
 	// FirstWrites says that writers also get what comes of these archives.
 	FirstWrites = "gstorm.first.write"
+	// RebuildSince is the date or time from which a rebuild writes and deletes rows.
+	RebuildSince = "gstorm.rebuild.since"
+	// RebuildAccept lists the reasons for other results that a rebuild is not refused for. See docs/operate/rebuild.md.
+	RebuildAccept = "gstorm.rebuild.accept"
 	// Needs lists the tags that a node of a cluster must have to run a component's tasks.
 	Needs = "gstorm.needs"
 	// EnforceResources makes the declared memory and CPU of a component limits, which cgroups enforce. Without it they only guide the

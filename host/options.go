@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/host/commit"
 	"github.com/gstorm/gstorm/host/internal/checkpoint"
 	"github.com/gstorm/gstorm/host/internal/task"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
@@ -102,6 +103,8 @@ type Options struct {
 	StopAtBugs bool
 	// Share is the part of the topology that this worker runs; nil: all of it.
 	Share *Share
+	// Compare takes the result for each sink or view, if the plan has a rebuild that compares. Calls may run at the same time.
+	Compare func(ctx context.Context, sink string, result history.Result)
 }
 
 // launcher adapts child.Launcher to Starter.

@@ -1,13 +1,16 @@
 package host
 
 import (
+	"encoding/json"
 	"slices"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/rebuild"
+	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/host/transfer"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/state"
 )
 
 // The hidden tasks of a rebuild exist only inside workers. This file adds them to what comes in, and removes them from what goes out.
@@ -69,4 +72,20 @@ func (w *Worker) hide(s *stats.Snapshot) {
 			t.Time.WaitsFor = 0
 		}
 	}
+}
+
+// OutboxTuples returns the tuples in a stored value of state.Outbox.
+func OutboxTuples(value json.RawMessage) (tuples []*gstorm.Tuple, err error) {
+	var waiting state.Waiting
+	if err := json.Unmarshal(value, &waiting); err != nil {
+		return nil, err
+	}
+	for _, group := range waiting.Groups {
+		list, err := stored.ReadList(group)
+		if err != nil {
+			return nil, err
+		}
+		tuples = append(tuples, list.Tuples()...)
+	}
+	return tuples, nil
 }

@@ -106,7 +106,7 @@ func New(o Options) (*Worker, error) {
 	}
 	w.env.Limit.Heap = o.Heap
 	w.env.Spiller = eviction.NewSpiller(o.Spill, w.env.Checkpoints, log)
-	w.rebuild = rebuild.New(w.env, o.Letters)
+	w.rebuild = rebuild.New(w.env, o.Letters, o.Compare)
 	if err := w.build(); err != nil {
 		return nil, err
 	}

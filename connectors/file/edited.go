@@ -21,7 +21,7 @@ import (
 const fewestEditedLines = 2
 
 // repairAdvice ends a warning about rows that may have been counted wrongly.
-const repairAdvice = "start with --reset-state SPOUT and --rebuild-anyway NAME for each query or branch after the spout, which counts only the files that are there"
+const repairAdvice = "start with --reset-state SPOUT and --rebuild NAME for each query or branch after the spout"
 
 // identifyEdited finds the edited versions of known files among unknown entries.
 func (f *followed) identifyEdited(unknown []*entry) error {

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+	"github.com/gstorm/gstorm/internal/model/history"
 )
 
 // sink is the bolt kafka. It implements history.Pruner.
@@ -40,7 +41,10 @@ type storedKey struct {
 }
 
 // Prune implements history.Pruner. It writes each tombstone to the partition that has the key.
-func (s *sink) Prune(ctx context.Context, _ *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error]) (int64, error) {
+func (s *sink) Prune(ctx context.Context, _ *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error], from *history.Bound) (int64, error) {
+	if from != nil {
+		return 0, errors.New("the keys of a topic have no range")
+	}
 	kept, err := s.keysOf(ctx, keep)
 	if err != nil {
 		return 0, err

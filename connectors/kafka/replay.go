@@ -74,8 +74,21 @@ func (c *client) Survey(ctx context.Context, _ *gstorm.TaskContext) (extent hist
 		extent.Missing = append(extent.Missing, left.missing...)
 	}
 	slices.Sort(extent.Missing)
-	extent.Missing = slices.Compact(extent.Missing)
+	if extent.Missing = slices.Compact(extent.Missing); extent.Missing != nil {
+		extent.GoneUntil = c.replay.goneUntil(ctx, kadm.NewClient(client))
+	}
 	return extent, err
+}
+
+// goneUntil returns the latest time at which a partition begins that has lost records; 0: it is not known.
+func (r *replay) goneUntil(ctx context.Context, admin *kadm.Client) (at int64) {
+	firsts, _ := admin.ListOffsetsAfterMilli(ctx, 0, r.topics...) // the time is only a further guard
+	firsts.Each(func(first kadm.ListedOffset) {
+		if first.Err == nil && first.Offset > 0 {
+			at = max(at, first.Timestamp)
+		}
+	})
+	return at
 }
 
 // Replayed is that of history.Source. It counts the few records that were received and wait to be emitted.

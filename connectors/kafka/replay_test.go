@@ -151,7 +151,7 @@ func pruneDeletesTheOtherKeys(t *testing.T, o ownTopic) {
 					return
 				}
 			}
-		})
+		}, nil)
 		if deleted != want || !errors.Is(err, failure) {
 			t.Fatalf("keeping %q deletes %d keys, want %d: %v", keys, deleted, want, err)
 		}

@@ -9,12 +9,13 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+	past "github.com/gstorm/gstorm/internal/model/history"
 )
 
 // indexedCharacters fit into the 3,072 bytes of an entry of InnoDB's indexes.
 const indexedCharacters = 700
 
-// keySet implements sinkcore.KeySet.
+// keySet implements sinkcore.KeySet and sinkcore.RowSet.
 type keySet struct {
 	*writer
 	of   *table
@@ -47,26 +48,60 @@ func (w *writer) Exists(ctx context.Context, name string) (bool, error) {
 	return err == nil, err
 }
 
-// NewKeySet implements sinkcore.Database. The table has a primary key, because sql_require_primary_key applies to it.
+// NewKeySet implements sinkcore.Database.
 func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.KeySet, error) {
+	return w.newSet(ctx, t, "gstorm_keys", t.Key)
+}
+
+// NewRowSet implements sinkcore.Database.
+func (w *writer) NewRowSet(ctx context.Context, t *sinkcore.Table, name string, columns []string) (sinkcore.RowSet, error) {
+	return w.newSet(ctx, t, name, columns)
+}
+
+// newSet makes a table that has a primary key, because sql_require_primary_key applies to it.
+func (w *writer) newSet(ctx context.Context, t *sinkcore.Table, name string, fields []string) (keySet, error) {
 	of := t.Details.(*table)
-	keys := &table{tableName: w.db.nameOf("gstorm_keys"), columns: of.columns}
+	keys := &table{tableName: w.db.nameOf(name), columns: of.columns}
 	var columns, index []string
-	for _, name := range t.Key {
+	for _, name := range fields {
 		c := of.column(name)
 		declaration := quote(name) + " " + c.declared
 		if c.collation != "" {
 			declaration += " CHARACTER SET " + c.charset + " COLLATE " + c.collation
 		}
 		columns = append(columns, declaration+" NULL")
-		index = append(index, c.indexed(indexedCharacters/len(t.Key)))
 	}
-	err := w.db.exec(ctx, fmt.Sprintf("CREATE TEMPORARY TABLE %s (gstorm_number bigint AUTO_INCREMENT PRIMARY KEY, %s, INDEX by_key (%s)) ENGINE = InnoDB",
-		keys.quoted(), strings.Join(columns, ", "), strings.Join(index, ", ")))
+	for _, name := range t.Key {
+		index = append(index, of.column(name).indexed(indexedCharacters/len(t.Key)))
+	}
+	if index != nil {
+		columns = append(columns, "INDEX by_key ("+strings.Join(index, ", ")+")")
+	}
+	err := w.db.exec(ctx, fmt.Sprintf("CREATE TEMPORARY TABLE %s (gstorm_number bigint AUTO_INCREMENT PRIMARY KEY, %s) ENGINE = InnoDB", keys.quoted(), strings.Join(columns, ", ")))
 	if err != nil {
-		return nil, fmt.Errorf("create a temporary table, for which the user needs the right CREATE TEMPORARY TABLES: %w", err)
+		return keySet{}, fmt.Errorf("create a temporary table, for which the user needs the right CREATE TEMPORARY TABLES: %w", err)
 	}
-	return keySet{w, of, newForm(keys, t.Key, nil, false)}, nil
+	return keySet{w, of, newForm(keys, fields, nil, false)}, nil
+}
+
+// Names implements sinkcore.RowSet.
+func (s keySet) Names() (own, table string) { return s.form.table.quoted(), s.of.quoted() }
+
+// Column implements sinkcore.RowSet.
+func (keySet) Column(name string) string { return quote(name) }
+
+// Text implements sinkcore.RowSet.
+func (keySet) Text(expression string) string { return "CAST(" + expression + " AS BINARY)" }
+
+// From implements sinkcore.RowSet.
+func (s keySet) From(bound *past.Bound) (string, error) {
+	literal, err := s.of.column(bound.Field).literal(bound.Value)
+	return fmt.Sprintf("t.%s >= %s", quote(bound.Field), literal), err
+}
+
+// Query implements sinkcore.RowSet.
+func (s keySet) Query(ctx context.Context, sql string, visit func(texts [][]byte)) error {
+	return s.db.each(ctx, sql, visit)
 }
 
 // indexed returns the column as a part of an index that has at most some characters of it.
@@ -111,13 +146,20 @@ func (s keySet) Add(ctx context.Context, keys [][]any) error {
 }
 
 // DeleteOthers implements sinkcore.KeySet. With autocommit, the statement of a killed worker could still delete rows that its successor writes.
-func (s keySet) DeleteOthers(ctx context.Context) (int64, error) {
+func (s keySet) DeleteOthers(ctx context.Context, from *past.Bound) (int64, error) {
 	same := make([]string, len(s.form.fields))
 	for i, name := range s.form.fields {
 		same[i] = fmt.Sprintf("k.%s = t.%[1]s", quote(name))
 	}
 	sql := fmt.Sprintf("DELETE t FROM %s t LEFT JOIN %s k FORCE INDEX (by_key) ON %s WHERE k.gstorm_number IS NULL",
 		s.of.quoted(), s.form.table.quoted(), strings.Join(same, " AND "))
+	if from != nil {
+		inRange, err := s.From(from)
+		if err != nil {
+			return 0, err
+		}
+		sql += " AND " + inRange
+	}
 	if s.db.IsInTransaction() {
 		return s.deleteInBatch(ctx, sql)
 	}

@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -35,7 +36,16 @@ func (c *changes) Survey(ctx context.Context, task *gstorm.TaskContext) (_ past.
 	}
 	defer c.disconnect()
 	c.task = task
-	return c.survey(ctx)
+	extent, err := c.survey(ctx)
+	if err != nil {
+		return extent, err
+	}
+	now, unknown := visible(ctx, c.db) // a rebuild needs no right for this
+	extent.HasRead = func(offsets map[string]json.RawMessage) bool {
+		live := newChanges(c.values)
+		return unknown == nil && live.Seek(offsets) == nil && live.sent != nil && live.sent.compare(now) >= 0
+	}
+	return extent, nil
 }
 
 // survey describes the tables that have a past, and returns their size.

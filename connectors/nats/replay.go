@@ -45,7 +45,11 @@ func (s *stream) Survey(ctx context.Context, task *gstorm.TaskContext) (extent h
 	}
 	now := source.CachedInfo()
 	end, missing := s.replay.remains(0, now)
-	return history.Extent{Records: int64(min(end, now.State.Msgs)), Missing: missing}, nil
+	extent = history.Extent{Records: int64(min(end, now.State.Msgs)), Missing: missing}
+	if missing != nil && now.State.Msgs > 0 {
+		extent.GoneUntil = now.State.FirstTime.UnixMilli()
+	}
+	return extent, nil
 }
 
 // Replayed is that of history.Source.

@@ -119,6 +119,9 @@ func (c *changes) Connect(ctx context.Context, task *gstorm.TaskContext) (err er
 	disconnect(c.db)
 	c.task, c.streams, c.isResumed, c.snapshot = task, false, false, nil
 	if c.db, err = connect(ctx, c.values.Text("url"), formats...); err != nil {
+		if c.share != nil { // a server that shuts down waits for a replication that has not confirmed all its log
+			_ = c.share.Cursor.Close() // the first error counts
+		}
 		return err
 	}
 	// The planner overestimates recursive queries of the catalog, and would compile them each time.

@@ -7,13 +7,15 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+	past "github.com/gstorm/gstorm/internal/model/history"
 )
 
-// keySet implements sinkcore.KeySet. It lives in one transaction, because a pooler may change the session after it.
+// keySet implements sinkcore.KeySet and sinkcore.RowSet. It lives in one transaction, because a pooler may change the session after it.
 type keySet struct {
 	*writer
 	table *sinkTable
-	key   []string
+	name  string
+	key   []string // its columns
 	// inBatch says that the transaction is that of a batch, and continues afterwards.
 	inBatch bool
 }
@@ -48,23 +50,69 @@ func (w *writer) Exists(ctx context.Context, name string) (bool, error) {
 
 // NewKeySet implements sinkcore.Database.
 func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.KeySet, error) {
-	s := keySet{w, t.Details.(*sinkTable), t.Key, w.conn.TxStatus() != idleStatus}
 	// Nothing may be deleted from a table that would refuse the new rows.
-	upsert := fmt.Sprintf("EXPLAIN INSERT INTO %s DEFAULT VALUES ON CONFLICT (%s) DO NOTHING", s.table.quoted, quoteAll(s.key...))
+	upsert := fmt.Sprintf("EXPLAIN INSERT INTO %s DEFAULT VALUES ON CONFLICT (%s) DO NOTHING", t.Details.(*sinkTable).quoted, quoteAll(t.Key...))
 	if err := exec(ctx, w.conn, upsert); err != nil {
 		return nil, advise(err)
 	}
+	return w.newSet(ctx, t, "gstorm_keys", t.Key, "60s")
+}
+
+// NewRowSet implements sinkcore.Database. Its transaction locks no rows, so it may wait.
+func (w *writer) NewRowSet(ctx context.Context, t *sinkcore.Table, name string, columns []string) (sinkcore.RowSet, error) {
+	return w.newSet(ctx, t, name, columns, "10min")
+}
+
+// newSet begins a transaction unless one is open. The server ends it when it has been idle for a time.
+func (w *writer) newSet(ctx context.Context, t *sinkcore.Table, name string, columns []string, idle string) (keySet, error) {
+	s := keySet{w, t.Details.(*sinkTable), name, columns, w.conn.TxStatus() != idleStatus}
 	if !s.inBatch {
 		if err := exec(ctx, w.conn, "BEGIN"); err != nil {
-			return nil, err
+			return s, err
 		}
 	}
-	err := exec(ctx, w.conn, fmt.Sprintf(`SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = '60s';
-		CREATE TEMPORARY TABLE gstorm_keys ON COMMIT DROP AS SELECT %s FROM %s WITH NO DATA`, quoteAll(s.key...), s.table.quoted))
+	err := exec(ctx, w.conn, fmt.Sprintf(`SET LOCAL statement_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = '%s';
+		CREATE TEMPORARY TABLE %s ON COMMIT DROP AS SELECT %s FROM %s WITH NO DATA`, idle, name, quoteAll(columns...), s.table.quoted))
 	if err != nil {
-		return nil, fmt.Errorf("create a temporary table, for which the user needs the right TEMPORARY on the database: %w", err)
+		return s, fmt.Errorf("create a temporary table, for which the user needs the right TEMPORARY on the database: %w", err)
 	}
 	return s, nil
+}
+
+// Names implements sinkcore.RowSet.
+func (s keySet) Names() (own, table string) { return "pg_temp." + s.name, s.table.quoted }
+
+// Column implements sinkcore.RowSet.
+func (keySet) Column(name string) string { return quoteAll(name) }
+
+// Text implements sinkcore.RowSet.
+func (keySet) Text(expression string) string { return "(" + expression + `::text COLLATE "C")` }
+
+// From implements sinkcore.RowSet.
+func (s keySet) From(bound *past.Bound) (string, error) {
+	texts, err := s.table.parameters(&broker.Row{Columns: []string{bound.Field}, Values: []any{bound.Value}}, nil)
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("t.%s >= '%s'", quoteAll(bound.Field), strings.ReplaceAll(string(texts[0]), "'", "''")), nil
+}
+
+// prepareJoin keeps the server from a nested loop, which would be quadratic, because the set has no index. Old statistics could choose one.
+func (s keySet) prepareJoin(ctx context.Context) error {
+	return exec(ctx, s.conn, "ANALYZE pg_temp."+s.name+"; SET LOCAL enable_nestloop = off")
+}
+
+// Query implements sinkcore.RowSet.
+func (s keySet) Query(ctx context.Context, sql string, visit func(texts [][]byte)) error {
+	if err := s.prepareJoin(ctx); err != nil {
+		return err
+	}
+	rows := s.conn.ExecParams(ctx, sql, nil, nil, nil, nil)
+	for rows.NextRow() {
+		visit(rows.Values())
+	}
+	_, err := rows.Close()
+	return explain(err)
 }
 
 // Add implements sinkcore.KeySet.
@@ -75,7 +123,7 @@ func (s keySet) Add(ctx context.Context, keys [][]any) error {
 		if err != nil {
 			return sinkcore.Invalid(err)
 		}
-		rows[i] = statement{"COPY pg_temp.gstorm_keys FROM STDIN", values}
+		rows[i] = statement{"COPY pg_temp." + s.name + " FROM STDIN", values}
 	}
 	if err := exec(ctx, s.conn, "SAVEPOINT keys"); err != nil {
 		return err
@@ -94,9 +142,8 @@ func (s keySet) Add(ctx context.Context, keys [][]any) error {
 }
 
 // DeleteOthers implements sinkcore.KeySet.
-func (s keySet) DeleteOthers(ctx context.Context) (int64, error) {
-	// The set has no index, so a nested loop would be quadratic. Old statistics of the table could choose one.
-	if err := exec(ctx, s.conn, "ANALYZE pg_temp.gstorm_keys; SET LOCAL enable_nestloop = off"); err != nil {
+func (s keySet) DeleteOthers(ctx context.Context, from *past.Bound) (int64, error) {
+	if err := s.prepareJoin(ctx); err != nil {
 		return 0, err
 	}
 	same := make([]string, len(s.key))
@@ -104,6 +151,13 @@ func (s keySet) DeleteOthers(ctx context.Context) (int64, error) {
 		same[i] = fmt.Sprintf("k.%s = t.%[1]s", quoteAll(name))
 	}
 	sql := fmt.Sprintf("DELETE FROM %s t WHERE NOT EXISTS (SELECT FROM pg_temp.gstorm_keys k WHERE %s)", s.table.quoted, strings.Join(same, " AND "))
+	if from != nil {
+		inRange, err := s.From(from)
+		if err != nil {
+			return 0, err
+		}
+		sql += " AND " + inRange
+	}
 	if s.inBatch {
 		return s.deleteInBatch(ctx, sql)
 	}

@@ -3,7 +3,9 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -17,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/postgres/internal/policies"
 	"github.com/gstorm/gstorm/connectors/postgres/internal/slots"
 	past "github.com/gstorm/gstorm/internal/model/history"
+	"github.com/jackc/pglogrepl"
 )
 
 // replay is the state of a spout that only reads the current rows of its tables, as package capture describes. It uses no slot. The places
@@ -42,7 +45,22 @@ func (c *changes) Survey(ctx context.Context, _ *gstorm.TaskContext) (_ past.Ext
 		return past.Extent{}, err
 	}
 	defer disconnect(c.db)
-	return c.survey(ctx)
+	extent, err := c.survey(ctx)
+	if err != nil {
+		return extent, err
+	}
+	row, err := one(ctx, c.db, "SELECT pg_current_wal_lsn()")
+	if err != nil {
+		return extent, err
+	}
+	now, err := pglogrepl.ParseLSN(string(row[0]))
+	extent.HasRead = func(offsets map[string]json.RawMessage) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Values(offsets)), func(text json.RawMessage) bool {
+			var at offset
+			return json.Unmarshal(text, &at) == nil && max(at.At, at.Read) >= now
+		})
+	}
+	return extent, err
 }
 
 // survey describes the tables that have a past, and returns their size.

@@ -11,15 +11,18 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
+	"github.com/gstorm/gstorm/internal/model/history"
 )
 
-// keysInStatement is small, because the library's time to bind parameters is quadratic in their number.
-const keysInStatement = 50
+// valuesInStatement is small, because the library's time to bind parameters is quadratic in their number.
+const valuesInStatement = 100
 
-// keySet implements sinkcore.KeySet. Only DeleteOthers locks the file, so other sinks write to it until then.
+// keySet implements sinkcore.KeySet and sinkcore.RowSet. Only DeleteOthers locks the file, so other sinks write to it until then.
 type keySet struct {
 	*writer
-	table *sinkcore.Table
+	table   *sinkcore.Table
+	name    string
+	columns []string
 }
 
 // Note implements sinkcore.Database.
@@ -60,25 +63,70 @@ func (w *writer) NewKeySet(ctx context.Context, t *sinkcore.Table) (sinkcore.Key
 	if _, err := w.execAnywhere(ctx, upsert+broker.OnConflict(t.Key, t.Key)); err != nil {
 		return nil, explain(err)
 	}
-	_, err := w.execAnywhere(ctx, fmt.Sprintf("CREATE TEMP TABLE gstorm_keys AS SELECT %s FROM %s LIMIT 0", broker.Quote(", ", t.Key...), broker.Quote("", t.ID)))
-	return keySet{w, t}, explain(err)
+	return w.newSet(ctx, t, "gstorm_keys", t.Key)
+}
+
+// NewRowSet implements sinkcore.Database.
+func (w *writer) NewRowSet(ctx context.Context, t *sinkcore.Table, name string, columns []string) (sinkcore.RowSet, error) {
+	return w.newSet(ctx, t, name, columns)
+}
+
+func (w *writer) newSet(ctx context.Context, t *sinkcore.Table, name string, columns []string) (keySet, error) {
+	_, err := w.execAnywhere(ctx, fmt.Sprintf("CREATE TEMP TABLE %s AS SELECT %s FROM %s LIMIT 0", name, broker.Quote(", ", columns...), broker.Quote("", t.ID)))
+	return keySet{w, t, name, columns}, explain(err)
+}
+
+// Names implements sinkcore.RowSet.
+func (s keySet) Names() (own, table string) { return "temp." + s.name, broker.Quote("", s.table.ID) }
+
+// Column implements sinkcore.RowSet.
+func (keySet) Column(name string) string { return broker.Quote("", name) }
+
+// Text implements sinkcore.RowSet.
+func (keySet) Text(expression string) string {
+	return "(CAST(" + expression + " AS TEXT) COLLATE BINARY)"
+}
+
+// From implements sinkcore.RowSet. The texts of times can have any offset. A bound has no quotes.
+func (s keySet) From(bound *history.Bound) (string, error) {
+	return fmt.Sprintf("julianday(t.%s) >= julianday('%s')", s.Column(bound.Field), bound.Value), nil
+}
+
+// Query implements sinkcore.RowSet.
+func (s keySet) Query(ctx context.Context, query string, visit func(texts [][]byte)) error {
+	rows, err := s.db.QueryContext(ctx, query)
+	if err != nil {
+		return explain(err)
+	}
+	defer func() { _ = rows.Close() }() // Err has its error
+	columns, err := rows.Columns()
+	texts, into := make([][]byte, len(columns)), make([]any, len(columns))
+	for i := range into {
+		into[i] = &texts[i]
+	}
+	for err == nil && rows.Next() {
+		if err = rows.Scan(into...); err == nil {
+			visit(texts)
+		}
+	}
+	return explain(cmp.Or(err, rows.Err()))
 }
 
 // Add implements sinkcore.KeySet.
 func (s keySet) Add(ctx context.Context, keys [][]any) error {
 	var values []any
 	for _, key := range keys {
-		stored, err := storable(s.table.Details.(map[string]column), s.table.Key, key)
+		stored, err := storable(s.table.Details.(map[string]column), s.columns, key)
 		if err != nil {
 			return sinkcore.Invalid(err)
 		}
 		values = append(values, stored...)
 	}
-	width := len(s.table.Key)
+	width := len(s.columns)
 	row := ",(?" + strings.Repeat(",?", width-1) + ")"
-	for part := range slices.Chunk(values, keysInStatement*width) {
+	for part := range slices.Chunk(values, max(valuesInStatement/width, 1)*width) {
 		rows := strings.Repeat(row, len(part)/width)[1:]
-		if _, err := s.execAnywhere(ctx, "INSERT INTO temp.gstorm_keys VALUES "+rows, part...); err != nil {
+		if _, err := s.execAnywhere(ctx, "INSERT INTO temp."+s.name+" VALUES "+rows, part...); err != nil {
 			return explain(err)
 		}
 	}
@@ -86,9 +134,16 @@ func (s keySet) Add(ctx context.Context, keys [][]any) error {
 }
 
 // DeleteOthers implements sinkcore.KeySet. IN has the collations of its left side. NOT IN would scan the set for nulls at each miss.
-func (s keySet) DeleteOthers(ctx context.Context) (int64, error) {
-	result, err := s.execAnywhere(ctx, fmt.Sprintf("DELETE FROM %s WHERE CASE WHEN (%s) IN (SELECT * FROM temp.gstorm_keys) THEN 0 ELSE 1 END",
-		broker.Quote("", s.table.ID), broker.Quote(", ", s.table.Key...)))
+func (s keySet) DeleteOthers(ctx context.Context, from *history.Bound) (int64, error) {
+	sql := fmt.Sprintf("DELETE FROM %s AS t WHERE CASE WHEN (%s) IN (SELECT * FROM temp.gstorm_keys) THEN 0 ELSE 1 END", broker.Quote("", s.table.ID), broker.Quote(", ", s.columns...))
+	if from != nil {
+		inRange, err := s.From(from)
+		if err != nil {
+			return 0, err
+		}
+		sql += " AND " + inRange
+	}
+	result, err := s.execAnywhere(ctx, sql)
 	if _, dropped := s.execAnywhere(ctx, "DROP TABLE temp.gstorm_keys"); err != nil || dropped != nil {
 		return 0, explain(cmp.Or(dropped, err))
 	}

@@ -3,13 +3,13 @@ package capture
 import (
 	"fmt"
 	"log/slog"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/sys/shellword"
 )
 
 // Stop returns the permanent error of a spout whose changes no longer add up to the content of tables. It names them, the cause, and both ways to
@@ -23,7 +23,7 @@ func Stop(task *gstorm.TaskContext, cause string, tables ...string) error {
 	}
 	flags := make([]string, len(tables))
 	for i, table := range tables {
-		flags[i] = "--resnapshot " + shellWord(table)
+		flags[i] = "--resnapshot " + shellword.Quote(table)
 	}
 	return broker.Permanent(&history.StoppedError{Cause: fmt.Errorf("change capture of %s has stopped: %s. Start with %s to take a new snapshot, or with --accept-loss to continue without one",
 		names, cause, strings.Join(flags, " "))})
@@ -32,14 +32,4 @@ func Stop(task *gstorm.TaskContext, cause string, tables ...string) error {
 // NamesPartitions reports whether tuples with some metadata can tell the truncate of a partition from that of its table.
 func NamesPartitions(metadata []string) bool {
 	return slices.Contains(metadata, "truncated_partition") || slices.Contains(metadata, "old")
-}
-
-var plainWord = regexp.MustCompile(`^[\pL\pN_.-]+$`)
-
-// shellWord quotes a name, so that the flags of a message can be pasted into a shell.
-func shellWord(name string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }

@@ -300,16 +300,19 @@ func (s *spout) noteHeader(files version) {
 	s.stored.HasHeader = (s.stored.HasHeader || s.hasHeader(files.paths, true)) && !s.hasHeader(files.paths, false)
 }
 
+// lostLookups is what the next load does not repair.
+const lostLookups = "Events that a lookup misses meanwhile only come back by a rebuild"
+
 // warnOfShrinking names a load that leaves far fewer rows, because an export that breaks off after a whole row looks like that.
 func (s *spout) warnOfShrinking(inserts, deletes int) {
 	const fewestRows, share = 10, 4
 	before, lost := s.digests.rows.Len(), deletes-inserts
 	switch {
 	case deletes > 0 && s.load.keyParts == 0:
-		s.task.Logger.Warn("the table has no rows any more, so all that it had are deleted: if its export has failed, the next one brings them back")
+		s.task.Logger.Warn("the table has no rows any more, so all that it had are deleted: if its export has failed, the next one brings them back. " + lostLookups)
 	case s.Files != nil && lost >= fewestRows && lost*share >= before:
-		s.task.Logger.Warn("the file has far fewer rows than before, and the others are deleted. If its export broke off, the next one brings them back: "+
-			"to prevent that, export to another name, and rename the file when it is complete", slog.Int("rows", before-lost), slog.Int("before", before))
+		s.task.Logger.Warn("the file has far fewer rows than before, and the others are deleted. If its export broke off, the next one brings them back. "+
+			lostLookups+". To prevent that, export to another name, and rename the file when it is complete", slog.Int("rows", before-lost), slog.Int("before", before))
 	}
 }
 

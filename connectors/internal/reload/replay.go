@@ -34,7 +34,7 @@ func (s *spout) survey(ctx context.Context, task *gstorm.TaskContext) (_ history
 	extent, err := s.replay.past.Survey(ctx, task)
 	hasCurrent := s.Files != nil && !s.isLog() && len(s.Files()) > 0
 	if extent.Missing != nil && hasCurrent && s.replay.Table {
-		return history.Extent{}, true, err
+		return history.Extent{Snapshot: true}, true, err
 	}
 	return extent, false, err
 }

@@ -43,6 +43,8 @@ type Database interface {
 	Exists(ctx context.Context, name string) (bool, error)
 	// NewKeySet returns an empty set for the keys of a table. Outside of a transaction, only the set and Close are used afterwards.
 	NewKeySet(ctx context.Context, t *Table) (KeySet, error)
+	// NewRowSet returns an empty set with a name, for some columns of a table. Only sets, Exists, Describe and Close are used afterwards.
+	NewRowSet(ctx context.Context, t *Table, name string, columns []string) (RowSet, error)
 	// Close disconnects. It may be called at any time.
 	Close() error
 }

@@ -211,16 +211,16 @@ func (m *marks) sweep(ctx context.Context, t *markedTable, table *Table, spared 
 		if err != nil {
 			return 0, err
 		}
-		if err := addFitting(ctx, set, keys); err != nil {
+		if err := addFitting(ctx, set, keys, nil); err != nil {
 			return 0, err
 		}
 	}
 	for keys := range slices.Chunk(spared, keysAtOnce) {
-		if err := addFitting(ctx, set, keys); err != nil {
+		if err := addFitting(ctx, set, keys, nil); err != nil {
 			return 0, err
 		}
 	}
-	return set.DeleteOthers(ctx)
+	return set.DeleteOthers(ctx, nil)
 }
 
 func (m *marks) storeKeys(ctx context.Context, t *markedTable) error {

@@ -109,8 +109,8 @@ func (m *model) sendEach(changes []*Change) error {
 	return broker.Refused(failed)
 }
 
-// history changes a source at random, and returns its log.
-func history(t *rapid.T, source *model) (log []*Change) {
+// randomLog changes a source at random, and returns its log.
+func randomLog(t *rapid.T, source *model) (log []*Change) {
 	parent, child := &Table{ID: "parent", Key: []string{"id"}, related: !source.loose}, &Table{ID: "child", Key: []string{"id"}, related: !source.loose}
 	if source.cascades {
 		parent.Cascades = []string{"child"}
@@ -176,7 +176,7 @@ func TestACopyEndsUpEqual(t *testing.T) {
 		if target.loose {
 			send = target.sendEach
 		}
-		log := history(t, source)
+		log := randomLog(t, source)
 		var unwritten []*Change
 		patience := rapid.SampledFrom([]int{0, 2, firstPatience}).Draw(t, "patience")
 		for quiet := 0; len(log)+len(unwritten) > 0; {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/internal/model/history"
 )
 
 // keysAtOnce is the largest number of keys in a call of KeySet.Add.
@@ -22,7 +23,8 @@ type KeySet interface {
 	Add(ctx context.Context, keys [][]any) error
 	// DeleteOthers atomically deletes the rows of the table whose keys are not in the set, and returns their number. In a transaction it also
 	// drops the set, and a *Refusal says that other rows reference these.
-	DeleteOthers(ctx context.Context) (int64, error)
+	// Rows before from stay, unless that is nil.
+	DeleteOthers(ctx context.Context, from *history.Bound) (int64, error)
 }
 
 // databaseSink is the bolt of a Database. It implements history.Pruner.
@@ -42,8 +44,8 @@ func (s *databaseSink) PruneKey() []string {
 }
 
 // Prune implements history.Pruner. It also deletes the rows with a null in their key, because no upsert replaces them.
-func (s *databaseSink) Prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error]) (int64, error) {
-	deleted, err := s.prune(ctx, task, keep)
+func (s *databaseSink) Prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error], from *history.Bound) (int64, error) {
+	deleted, err := s.prune(ctx, task, keep, from)
 	_ = s.writer.Close() // the deletes are committed, or rolled back
 	if err != nil {
 		return 0, fmt.Errorf("delete the obsolete rows of table %s: %w", s.writer.changes.name, err)
@@ -51,7 +53,7 @@ func (s *databaseSink) Prune(ctx context.Context, task *gstorm.TaskContext, keep
 	return deleted, nil
 }
 
-func (s *databaseSink) prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error]) (int64, error) {
+func (s *databaseSink) prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error], from *history.Bound) (int64, error) {
 	if s.PruneKey() == nil {
 		return 0, errors.New("the sink needs the option upsert, and a single table")
 	}
@@ -75,7 +77,7 @@ func (s *databaseSink) prune(ctx context.Context, task *gstorm.TaskContext, keep
 	if err := fill(ctx, set, table, keep); err != nil {
 		return 0, err
 	}
-	return set.DeleteOthers(ctx)
+	return set.DeleteOthers(ctx, from)
 }
 
 // fill adds the keys of tuples to a set.
@@ -91,12 +93,12 @@ func fill(ctx context.Context, set KeySet, table *Table, tuples iter.Seq2[*gstor
 		if len(keys) < keysAtOnce {
 			continue
 		}
-		if err := addFitting(ctx, set, keys); err != nil {
+		if err := addFitting(ctx, set, keys, nil); err != nil {
 			return err
 		}
 		keys = keys[:0]
 	}
-	return addFitting(ctx, set, keys)
+	return addFitting(ctx, set, keys, nil)
 }
 
 // writtenKey returns the key of the row that a tuple upserts, in memory of its own; nil: there is none.
@@ -105,36 +107,49 @@ func writtenKey(table *Table, t *gstorm.Tuple) []any {
 	if err := change.readRow(table.options, t); err != nil || change.Removes() {
 		return nil // the sink reports an invalid tuple when it gets it
 	}
-	key := change.NewKey()
-	for i, value := range key {
-		switch v := value.(type) {
-		case nil:
-			return nil
-		case string:
-			key[i] = strings.Clone(v)
-		case json.Number:
-			key[i] = json.Number(strings.Clone(string(v)))
-		case []byte:
-			key[i] = slices.Clone(v)
-		}
+	if key := change.NewKey(); !slices.ContainsFunc(key, func(value any) bool { return value == nil }) {
+		return owned(key)
 	}
-	return key
+	return nil
 }
 
-// addFitting adds keys, except for those that the set refuses. The table has no row with such a key.
-func addFitting(ctx context.Context, set KeySet, keys [][]any) error {
-	if len(keys) == 0 {
+// owned gives the values of a tuple memory of their own, and returns them.
+func owned(values []any) []any {
+	for i, value := range values {
+		switch v := value.(type) {
+		case string:
+			values[i] = strings.Clone(v)
+		case json.Number:
+			values[i] = json.Number(strings.Clone(string(v)))
+		case []byte:
+			values[i] = slices.Clone(v)
+		}
+	}
+	return values
+}
+
+// adder is a KeySet or a RowSet.
+type adder interface {
+	Add(ctx context.Context, rows [][]any) error
+}
+
+// addFitting adds rows, except for those that the set refuses. Its table has no such row. refused gets these, unless it is nil.
+func addFitting(ctx context.Context, set adder, rows [][]any, refused func(row []any)) error {
+	if len(rows) == 0 {
 		return nil
 	}
-	err := set.Add(ctx, keys)
+	err := set.Add(ctx, rows)
 	if !errors.As(err, new(*Refusal)) {
 		return err
 	}
-	if len(keys) == 1 {
+	if len(rows) == 1 {
+		if refused != nil {
+			refused(rows[0])
+		}
 		return nil
 	}
-	if err := addFitting(ctx, set, keys[:len(keys)/2]); err != nil {
+	if err := addFitting(ctx, set, rows[:len(rows)/2], refused); err != nil {
 		return err
 	}
-	return addFitting(ctx, set, keys[len(keys)/2:])
+	return addFitting(ctx, set, rows[len(rows)/2:], refused)
 }

@@ -39,7 +39,7 @@ func Prune(t *testing.T, query func(statement string) []string, bolt func(option
 				if failure != nil {
 					yield(nil, failure)
 				}
-			})
+			}, nil)
 			if deleted != want || !errors.Is(err, failure) {
 				t.Fatalf("%s, %s: %d rows were deleted, want %d: %v", key[0], what, deleted, want, err)
 			}
@@ -76,7 +76,7 @@ func PruneWithAnotherKey(t *testing.T, query func(statement string) []string, bo
 	query("CREATE TABLE narrow (id int PRIMARY KEY, k int)")
 	query("INSERT INTO narrow VALUES (1, 1)")
 	pruner := bolt(map[string]any{"table": "narrow", "upsert": []string{"id", "k"}}).(history.Pruner)
-	_, err := pruner.Prune(t.Context(), &gstorm.TaskContext{Logger: slog.New(slog.DiscardHandler)}, func(func(*gstorm.Tuple, error) bool) {})
+	_, err := pruner.Prune(t.Context(), &gstorm.TaskContext{Logger: slog.New(slog.DiscardHandler)}, func(func(*gstorm.Tuple, error) bool) {}, nil)
 	if rows := query("SELECT id FROM narrow"); err == nil || len(rows) != 1 {
 		t.Errorf("the table has the rows %v after the error %v, want its row and an error", rows, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/keys"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/state"
@@ -34,16 +36,21 @@ const (
 // gate is the policy of plan.Gate.
 type gate struct {
 	relay
-	exit   plan.Exit
-	sink   *plan.Component
-	pruner history.Pruner   // nil: the sink's other rows stay, or it is a view
-	types  *typed.Converter // of the key; nil: it has none
-	key    keys.Reader
-	record []byte
+	exit     plan.Exit
+	sink     *plan.Component
+	instance gstorm.Bolt      // of the sink, if the gate prunes or compares it
+	pruner   history.Pruner   // nil: the sink's other rows stay, or it is a view
+	types    *typed.Converter // of the key; nil: it has none
+	key      keys.Reader
+	record   []byte
 
 	rows     *store   // the last record of each key
 	stale    *store   // the keys of a view's former rows
 	obsolete []string // those that the next checkpoint deletes from the view
+
+	earliest         int64 // the lowest time of a result, if the exit has a range
+	isEarliestStored bool
+	appended         int // the number of results without a key, if they are compared
 
 	pruned    bool
 	retryAt   time.Time
@@ -53,21 +60,25 @@ type gate struct {
 }
 
 func newGate(exit plan.Exit, sink *plan.Component) *gate {
-	g := &gate{exit: exit, sink: sink, key: keys.Reader{Fields: exit.Key}, rows: newStore("row"), stale: newStore("stale")}
+	g := &gate{exit: exit, sink: sink, key: keys.Reader{Fields: exit.Key}, rows: newStore("row"), stale: newStore("stale"), earliest: timerange.None, isEarliestStored: true}
 	g.stores = []*store{g.rows, g.stale}
 	return g
 }
 
 func (g *gate) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
 	replaying := g.rebuild.Phase() == plan.Replaying
-	if g.open.Load() || !g.exit.Upserts {
+	compares := g.rebuild.plan.Compares
+	if g.open.Load() || !g.exit.Upserts && !compares {
 		return replaying, nil
+	}
+	if replaying && !g.noteTime(t) {
+		return true, nil
 	}
 	key, err := g.keyOf(*t)
 	if err != nil {
 		return false, nil //nolint:nilerr // the sink makes a dead letter of it
 	}
-	if (g.pruner != nil && !g.pruned || g.exit.View && replaying) && g.deletes(*t) {
+	if isDeletedLater := g.pruner != nil && !g.pruned || g.exit.View && replaying || compares; isDeletedLater && g.deletes(*t) {
 		g.rows.remove(string(key))
 		return true, nil
 	}
@@ -80,6 +91,10 @@ func (g *gate) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
 
 // keyOf returns the key of a tuple as the sink sees it.
 func (g *gate) keyOf(t gstorm.Tuple) ([]byte, error) {
+	if !g.exit.Upserts {
+		g.appended++
+		return strconv.AppendInt(nil, int64(g.appended), 10), nil
+	}
 	if g.types != nil {
 		if err := g.types.Tuple(&t); err != nil {
 			return nil, err
@@ -99,6 +114,10 @@ func (g *gate) deletes(t gstorm.Tuple) bool {
 
 // prepare deletes the obsolete rows of the sink. That is no part of a checkpoint: it can be repeated, because the sink gets nothing before.
 func (g *gate) prepare(ctx context.Context) {
+	if g.rebuild.plan.Compares {
+		g.compare(ctx)
+		return
+	}
 	if g.pruner == nil || g.pruned || g.rebuild.Phase() == plan.Replaying || time.Now().Before(g.retryAt) || g.Env.Drain.State().Requested() {
 		return
 	}
@@ -114,9 +133,7 @@ func (g *gate) prepare(ctx context.Context) {
 		}
 	})
 	g.Env.Checkpoints.Await(ctx) // a version that is rolled back before its first checkpoint must have deleted nothing
-	log := g.Env.Log.With(slog.String("component", g.sink.ID))
-	sinkTask := &gstorm.TaskContext{Topology: g.Env.Plan.Topology, Component: g.sink.ID, Tasks: 1, Config: g.sink.Config, Logger: log, Sources: []gstorm.Source{*g.typedSource()}}
-	deleted, err := g.pruner.Prune(ctx, sinkTask, g.tuples)
+	deleted, err := g.prune(ctx)
 	g.pruned = err == nil
 	g.retryAt = time.Now().Add(pruneDelay)
 	if err != nil {
@@ -125,13 +142,29 @@ func (g *gate) prepare(ctx context.Context) {
 	givesUp := g.failures >= pruneAttempts && g.hasFiniteInput()
 	switch {
 	case deleted > 0 && err == nil:
-		log.Info("the rebuild has deleted the rows that the result no longer has", slog.Int64("rows", deleted))
+		g.Env.Log.Info("the rebuild has deleted the rows that the result no longer has", slog.String("component", g.sink.ID), slog.Int64("rows", deleted))
 	case err != nil && ctx.Err() == nil && givesUp:
 		cause := fmt.Errorf("the obsolete rows of %s can't be deleted, and the next run resumes the rebuild: %w", g.sink.ID, err)
 		g.Env.Fail(&task.FailedError{Component: g.sink.ID, Task: g.ID, Final: true, Cause: cause})
 	case err != nil && ctx.Err() == nil:
 		g.rebuild.anchor().Failed(err, fmt.Sprintf("the obsolete rows of %s can't be deleted, so the rebuild waits: ", g.sink.ID))
 	}
+}
+
+func (g *gate) prune(ctx context.Context) (deleted int64, err error) {
+	var bound *history.Bound
+	if from := g.deletesFrom(); from == timerange.None {
+		return 0, nil
+	} else if from != timerange.Beginning {
+		bound = g.exit.Range.Bound(from)
+	}
+	return g.pruner.Prune(ctx, g.sinkTask(), g.tuples, bound)
+}
+
+// sinkTask returns the task for gate.instance.
+func (g *gate) sinkTask() *gstorm.TaskContext {
+	log := g.Env.Log.With(slog.String("component", g.sink.ID))
+	return &gstorm.TaskContext{Topology: g.Env.Plan.Topology, Component: g.sink.ID, Tasks: 1, Config: g.sink.Config, Logger: log, Sources: []gstorm.Source{*g.typedSource()}}
 }
 
 // hasFiniteInput reports whether the run ends by itself. Such a run is often scheduled, and must not wait for ever.
@@ -152,6 +185,9 @@ func (g *gate) typedSource() *gstorm.Source {
 func (g *gate) tuples(yield func(*gstorm.Tuple, error) bool) {
 	source, converter := g.typedSource(), g.sink.Converter(g.source)
 	for _, record := range g.rows.all {
+		if g.rebuild.plan.Compares && g.isSkipped(record) {
+			continue
+		}
 		t, _, _, err := readRecord(slices.Clone(record))
 		t.Source = source
 		if err == nil && converter != nil && converter.Tuple(&t) != nil {
@@ -164,11 +200,11 @@ func (g *gate) tuples(yield func(*gstorm.Tuple, error) bool) {
 }
 
 func (g *gate) release() (more bool, err error) {
-	if g.rebuild.Phase() == plan.Replaying || g.pruner != nil && !g.pruned {
+	if g.rebuild.Phase() == plan.Replaying || g.pruner != nil && !g.pruned || g.rebuild.plan.Compares {
 		return false, nil
 	}
 	more = g.stale.take(portion, func(key string, _ []byte) {
-		if g.rows.get(key) != nil {
+		if g.rows.get(key) != nil || !g.isKeyFrom(key, g.deletesFrom()) {
 			return
 		}
 		if g.obsolete = append(g.obsolete, key); g.exit.Copies {
@@ -182,8 +218,14 @@ func (g *gate) release() (more bool, err error) {
 		g.Env.Checkpoints.Request()
 		return false, nil
 	}
+	if !g.releasing {
+		g.warnOfEarliest()
+	}
 	g.releasing = true
 	more = g.rows.take(portion, func(_ string, record []byte) {
+		if g.isSkipped(record) {
+			return
+		}
 		_, failed := g.send(slices.Clone(record), 0)
 		err = cmp.Or(err, failed)
 	})
@@ -209,6 +251,13 @@ func (g *gate) deleteObsolete(now int64, add func(state.Change)) {
 
 // SaveState implements gstorm.Keeper.
 func (g *gate) SaveState(put func(key string, value json.RawMessage)) error {
+	if g.rebuild.plan.Compares { // its checkpoints are not stored
+		put = nil
+	}
+	if !g.isEarliestStored && put != nil {
+		g.isEarliestStored = true
+		put(earliestKey, strconv.AppendInt(nil, g.earliest, 10))
+	}
 	g.rows.save(put)
 	g.stale.save(put)
 	if g.releasing && !g.stored {
@@ -223,6 +272,9 @@ func (g *gate) RestoreState(key string, value json.RawMessage) error {
 	if key == prunedKey {
 		g.pruned, g.stored = true, true
 		return nil
+	}
+	if key == earliestKey {
+		return json.Unmarshal(value, &g.earliest)
 	}
 	_, rowErr := g.rows.restore(key, value)
 	_, staleErr := g.stale.restore(key, value)

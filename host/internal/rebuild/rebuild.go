@@ -36,6 +36,7 @@ type Rebuild struct {
 	env     *task.Env
 	plan    *plan.Rebuild
 	letters *deadletters.List // nil: this worker has no list
+	compare Compare           // nil unless plan.Compares
 	began   time.Time
 	readers []*reader
 	buffers []*buffer
@@ -51,13 +52,13 @@ type Rebuild struct {
 }
 
 // New returns the rebuild of a worker's plan, or nil if that has none. It is called before tasks are added.
-func New(env *task.Env, letters *deadletters.List) *Rebuild {
+func New(env *task.Env, letters *deadletters.List, compare Compare) *Rebuild {
 	p := env.Plan.Rebuild
 	if p == nil {
 		return nil
 	}
 	r := &Rebuild{
-		env: env, plan: p, letters: letters, began: time.UnixMilli(cmp.Or(p.Progress.Began, env.Started.UnixMilli())),
+		env: env, plan: p, letters: letters, compare: compare, began: time.UnixMilli(cmp.Or(p.Progress.Began, env.Started.UnixMilli())),
 		stored: p.Progress, done: make(chan struct{}), barrier: newBarrier(env.Plan), finished: map[int]bool{},
 	}
 	r.phase.Store(int64(p.Progress.Phase))
@@ -95,15 +96,16 @@ func (r *Rebuild) Relay(t *task.Task, newBolt func(*plan.Component) (gstorm.Bolt
 		return b.init(r, t, b.entry.Edge, b), nil
 	case plan.Gate:
 		exit := r.plan.Exits[hidden.Edge]
-		g := newGate(exit, r.env.Plan.Component(exit.To))
+		g := newGate(exit, r.env.Plan.Visible().Component(exit.To))
 		r.gates = append(r.gates, g)
 		run := g.init(r, t, exit.Edge, g)
 		g.types = g.sink.KeyConverter(g.source)
-		if !exit.Prunes {
+		if !exit.Prunes && !r.plan.Compares {
 			return run, nil
 		}
-		sink, err := newBolt(g.sink)
-		g.pruner = history.PrunerOf(sink)
+		var err error
+		g.instance, err = newBolt(g.sink)
+		g.pruner = history.PrunerOf(g.instance)
 		return run, err
 	}
 	return nil, nil
@@ -155,6 +157,10 @@ func (r *Rebuild) lead(ctx context.Context) {
 		for _, g := range r.gates {
 			g.WakeUp()
 			over = over && g.open.Load()
+		}
+		if over && r.plan.Compares {
+			r.env.Fail(history.ErrCompared)
+			return
 		}
 	case plan.CatchingUp:
 		over = r.catchUp(ctx)

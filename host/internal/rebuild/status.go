@@ -34,7 +34,7 @@ func (s *status) publish() {
 	}
 	text, _ := json.Marshal(shown) // strings and finite numbers
 	s.anchor().SetMetric(stats.RebuildMetric, text, false)
-	if time.Since(s.logged) >= logEvery && s.Phase() < plan.Rebuilt {
+	if time.Since(s.logged) >= logEvery && s.Phase() < plan.Rebuilt && !s.plan.Compares {
 		s.logged = time.Now()
 		s.env.Log.Info(shown.String())
 	}

@@ -113,13 +113,18 @@ func (s *store) take(most int, visit func(key string, value []byte)) (more bool)
 	return most == 0
 }
 
-// save is gstorm.Keeper.SaveState.
+// save is gstorm.Keeper.SaveState. With a nil put it only lets the changes spill.
 func (s *store) save(put func(key string, value json.RawMessage)) {
 	for key, e := range s.changed {
+		if e != nil {
+			e.changed = false
+		}
+		if put == nil {
+			continue
+		}
 		var text json.RawMessage
 		if e != nil {
 			text = base64text.Append(nil, e.value)
-			e.changed = false
 		}
 		put(s.prefix+key+"]", text)
 	}

@@ -29,6 +29,9 @@ const rebuildFormat = 2
 // sharedFormat is the format of a description with shared views, and perhaps a rebuild. The state of their readers is incomplete without them.
 const sharedFormat = 3
 
+// rangeFormat is the format of a description whose rebuild has a range. A version that ignored it would delete the rows before that.
+const rangeFormat = 4
+
 // description is the stored value state.Description.
 type description struct {
 	Format  int           `json:"format"`

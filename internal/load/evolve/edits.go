@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 )
 
 // The verbs of edits. The flag --VERB-state gives one.
@@ -18,7 +20,7 @@ const (
 // The verbs of the flags --VERB NAME, which compute a query or a branch again from the history of its sources.
 const (
 	Rebuild       = "rebuild"
-	RebuildAnyway = "rebuild-anyway" // also if the history is incomplete, or gives another result than it did
+	RebuildAnyway = "rebuild-anyway" // with consent.All
 )
 
 // WithRevision returns an edit without a stamp that is applied again for another revision of the topology's code. Descriptions do not show all edits.
@@ -45,6 +47,7 @@ type edit struct {
 	from, to ref
 	stamped  bool
 	implied  bool // by a rebuild
+	fills    bool // it is the rebuild of a new table, which the user has not asked for
 }
 
 // ref names a component, or one of its states or aggregates, as "cart" or "cart/items".
@@ -115,6 +118,25 @@ func editsOf(config gstorm.Config) (edits []edit, err error) {
 		edits = append(edits, e)
 	}
 	return edits, nil
+}
+
+// rebuildSettings are what --since and --accept say.
+type rebuildSettings struct {
+	since    string // "": it concerns all rows
+	accepted consent.Set
+}
+
+func rebuildSettingsOf(config gstorm.Config) (c rebuildSettings, err error) {
+	if c.since, _ = config[gstorm.RebuildSince].(string); c.since != "" {
+		if _, err := (timerange.Column{}).Since(c.since); err != nil {
+			return c, err
+		}
+	}
+	reasons, _, err := config.Strings(gstorm.RebuildAccept)
+	if err == nil {
+		c.accepted, err = consent.Parse(reasons)
+	}
+	return c, err
 }
 
 // mostDone is how many edits a description records, which is far more than the versions that a cluster keeps have.

@@ -145,8 +145,8 @@ func (inv *Inventory) readDescription(value []byte) error {
 	var head struct{ Format int }
 	d := &description{}
 	err := json.Unmarshal(value, &head)
-	if err == nil && head.Format > sharedFormat {
-		return fmt.Errorf("the description of the stored state has format %d, but this gstorm reads format %d: a newer gstorm is needed", head.Format, sharedFormat)
+	if err == nil && head.Format > rangeFormat {
+		return fmt.Errorf("the description of the stored state has format %d, but this gstorm reads format %d: a newer gstorm is needed", head.Format, rangeFormat)
 	}
 	if err = json.Unmarshal(value, d); err != nil || !d.valid() {
 		return fmt.Errorf("the description of the stored state is damaged: to match the state by id, export it with gstorm state, and import it without the line of %s", state.Description)

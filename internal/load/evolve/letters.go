@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/sql/logical"
@@ -86,7 +87,7 @@ func (r *rebuilding) checkLetters(id string) {
 	}
 	counts := func(c *plan.Component) bool { return r.branch[c.ID] && r.part(c.ID).stateful() }
 	if sink := r.appendsAfter(id); sink != "" && r.version.LeadsTo(id, counts) {
-		r.doubt("%s has dead letters that %s lacks, and a replay after the rebuild could count them twice: "+
+		r.doubt(consent.Unwritten, "%s has dead letters that %s lacks, and a replay after the rebuild could count them twice: "+
 			"first replay or drop them, in a run without the rebuild and the edits that need it", id, sink)
 	}
 }

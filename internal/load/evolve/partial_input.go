@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/tables"
 )
 
 // warnOfPartialInput names the consumers that get a reset spout's tuples twice, and the new queries and steps that do not get those so far.
@@ -35,15 +37,118 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 			continue
 		}
 		missesRows := r.missesRows(n.ID)
+		isTable := missesRows && row.Plan == IsNew && !r.branch[n.ID] && r.noteUnfilled(n)
 		if missesRows && n.Kind == queryKind {
 			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, r.version.RebuildName(n.ID))
-		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] {
+		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] && !isTable {
 			r.warnOfNewStep(n)
 		}
 		if row.Plan == IsNew {
 			r.checkReturn(n, edits)
 			r.refuseOverwrite(n)
 		}
+	}
+}
+
+// newTable is a query or step that is new, and whose results only go to new tables.
+type newTable struct {
+	name       string // for --rebuild
+	mustChoose bool   // no release has run it without its history
+}
+
+// noteUnfilled adds a new bolt that lacks the rows of earlier runs to Plan.unfilled, and reports whether it computes a table.
+func (r *rebuilding) noteUnfilled(n *part) (isTable bool) {
+	var outputs []plan.Edge
+	for pending := r.edgesFrom(n.ID); len(pending) > 0; pending = pending[1:] {
+		e := pending[0]
+		switch next := r.part(e.To); {
+		case r.isOutput(e.To):
+			outputs = append(outputs, e)
+		case next.of.FeedsBack(), next.stateful() && !r.startsEmpty(e.To):
+			return false
+		default:
+			pending = append(pending, r.edgesFrom(e.To)...)
+		}
+	}
+	isNewTable := func(e plan.Edge) bool {
+		_, isKeyed := tables.SinkKey(&r.part(e.To).of.Component)
+		return isKeyed && r.isNewOutput(e)
+	}
+	if len(outputs) == 0 || slices.ContainsFunc(outputs, func(e plan.Edge) bool { return !isNewTable(e) }) {
+		return false
+	}
+	if r.accepted.Has(consent.OnlyNew) {
+		return true
+	}
+	found := newTable{name: r.version.RebuildName(lastStage(n.ID)), mustChoose: isFlowQuery(n.of)}
+	if slices.ContainsFunc(sourcesOf(r.version, n.ID), func(spout string) bool { return startsLate(r.part(spout)) }) {
+		r.leaveUnfilled(found, "its spout has not read its source from the beginning")
+	} else if !slices.Contains(r.unfilled, found) {
+		r.unfilled = append(r.unfilled, found)
+	}
+	return true
+}
+
+// withFills returns the plan that also rebuilds those of a plan's new tables for which that has no side effects, and needs no consent.
+func withFills(plain *Plan, planWith func(fills []edit) (*Plan, error)) (*Plan, error) {
+	filled, fills := plain, []edit{}
+	var filledTables, left []newTable
+	var obstacles []string
+	for _, table := range plain.unfilled {
+		fill := edit{key: "fill " + table.name, verb: Rebuild, from: ref{component: table.name}, fills: true}
+		next, err := planWith(append(slices.Clone(fills), fill))
+		if err != nil {
+			return nil, err
+		}
+		if obstacle := next.obstacleTo(plain); obstacle != "" {
+			left, obstacles = append(left, table), append(obstacles, obstacle)
+			continue
+		}
+		filled, fills, filledTables = next, append(fills, fill), append(filledTables, table)
+	}
+	for i, table := range left {
+		if plain.leaveUnfilled(table, obstacles[i]); filled != plain {
+			filled.leaveUnfilled(table, obstacles[i])
+		}
+	}
+	if filled != plain {
+		filled.fills, filled.withoutFills = filledTables, plain
+	}
+	return filled, nil
+}
+
+// obstacleTo returns why a plan must not take the place of one with fewer rebuilds unasked; "": it may.
+func (p *Plan) obstacleTo(plain *Plan) string {
+	isAdded := func(id string) bool { return !slices.Contains(plain.calls, id) }
+	if i := slices.IndexFunc(p.calls, isAdded); i >= 0 {
+		return fmt.Sprintf("filling it would call the code of %s for all history", p.calls[i])
+	}
+	if i := slices.IndexFunc(p.doubted, func(d consent.Doubt) bool { return !p.accepted.Has(d.Reason) }); i >= 0 {
+		return p.doubted[i].Text
+	}
+	if len(p.Refusals) > 0 {
+		return p.Refusals[0]
+	}
+	return ""
+}
+
+// leaveUnfilled says that a new table lacks the rows of earlier runs, or asks whether it should.
+func (p *Plan) leaveUnfilled(table newTable, obstacle string) {
+	problem := fmt.Sprintf("%s is new, and is not filled from the history: %s", table.name, obstacle)
+	if table.mustChoose {
+		p.Refusals = append(p.Refusals, fmt.Sprintf("%s. Add %s to fill it, or %s to give it only new input", problem, rebuildChoice(table.name), consent.OnlyNew.Flag()))
+		return
+	}
+	p.Warnings = append(p.Warnings, fmt.Sprintf("%s. It gets only new input, unless you add %s --write", problem, rebuildChoice(table.name)))
+}
+
+// giveUpFills replaces a plan whose survey has found an obstacle by the one that fills no table unasked.
+func (p *Plan) giveUpFills(s Surveyor, strict bool) {
+	fills, obstacle := p.fills, p.obstacleTo(p)
+	*p = *p.withoutFills
+	p.Survey(s, strict)
+	for _, table := range fills {
+		p.leaveUnfilled(table, obstacle)
 	}
 }
 

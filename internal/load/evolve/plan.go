@@ -3,7 +3,6 @@ package evolve
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -50,15 +49,15 @@ type Plan struct {
 	Refusals []string `json:"refusals,omitempty"` // why it must not, each with the flags that resolve it
 
 	rebuildPlan
-	shared      sharedPlan
-	outdated    outdatedQueries
-	description json.RawMessage
-	current     bool                 // the stored description is the same
-	routes      map[string]*transfer // by stored component
-	ids         map[string]string    // the new id of each stored component that has one
-	rereads     map[string]bool      // see noteRereads
-	replaced    map[string]bool      // see checkHeir
-	foreign     bool
+	shared    sharedPlan
+	outdated  outdatedQueries
+	described description          // Survey completes its rebuild
+	current   bool                 // the stored description is the same
+	routes    map[string]*transfer // by stored component
+	ids       map[string]string    // the new id of each stored component that has one
+	rereads   map[string]bool      // see noteRereads
+	replaced  map[string]bool      // see checkHeir
+	foreign   bool
 }
 
 // RefusedError says that a version of a topology would misread stored state, or count input again.
@@ -88,7 +87,11 @@ func (p *Plan) Moved(component string) (id string, moved bool) {
 
 // Description returns the value to store with the state, once it is converted. current says that it is stored already.
 func (p *Plan) Description() (value state.Change, current bool) {
-	return state.Change{Component: state.Description, Key: selection.NoKey, Value: p.description}, p.current
+	next := p.described
+	if next.Rebuild != nil && slices.ContainsFunc(next.Rebuild.Exits, func(e plan.Exit) bool { return e.Range != nil }) {
+		next.Format = rangeFormat
+	}
+	return state.Change{Component: state.Description, Key: selection.NoKey, Value: encode(next)}, p.current
 }
 
 // Make returns the plan of a version for the state of a stopped topology. The setting gstorm.StateEdits has the user's edits; the error
@@ -108,11 +111,25 @@ func Check(p *plan.Plan, read func(visit func(*state.Change) error) error) (*Pla
 	return Make(&inv, p)
 }
 
+// makePlan returns the plan that fills the new tables from the history, if that needs no consent.
 func makePlan(stored *Inventory, version *plan.Plan, live bool) (*Plan, error) {
 	edits, err := editsOf(version.Config)
 	if err != nil {
 		return nil, err
 	}
+	if _, err := rebuildSettingsOf(version.Config); err != nil {
+		return nil, err
+	}
+	made, err := planEdits(stored, version, edits, live)
+	if err != nil || made.Err() != nil || len(made.unfilled) == 0 {
+		return made, err
+	}
+	return withFills(made, func(fills []edit) (*Plan, error) {
+		return planEdits(stored, version, slices.Concat(edits, fills), live)
+	})
+}
+
+func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (*Plan, error) {
 	inv := stored.withoutViews()
 	p, err := sharing.Whole(version)
 	if err != nil {
@@ -143,6 +160,7 @@ func makePlan(stored *Inventory, version *plan.Plan, live bool) (*Plan, error) {
 	if made.rebuild != nil && !made.begins {
 		edits = append(edits, rebuildsOf(before.Done)...) // its flag must not start it again after a run without it
 	}
+	edits = slices.DeleteFunc(slices.Clone(edits), func(e edit) bool { return e.fills })
 	next := description{Format: format, Parts: parts, Done: doneAfter(before.Done, edits), Rebuild: made.rebuild}
 	if next.Rebuild != nil {
 		next.Format = rebuildFormat
@@ -150,8 +168,8 @@ func makePlan(stored *Inventory, version *plan.Plan, live bool) (*Plan, error) {
 	if next.Shared = made.shareViews(stored, version, live); next.Shared != nil {
 		next.Format = sharedFormat
 	}
-	made.description = encode(next)
-	made.current = bytes.Equal(made.description, encode(before)) && len(pending) == 0 && made.rebuild == nil // a later phase deletes hidden state
+	made.described = next
+	made.current = bytes.Equal(encode(next), encode(before)) && len(pending) == 0 && made.rebuild == nil // a later phase deletes hidden state
 	return made, nil
 }
 

@@ -2,12 +2,14 @@ package evolve
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/query/job"
 )
@@ -24,7 +26,8 @@ type rebuilding struct {
 	requests []edit
 	branch   map[string]bool // true: the bolt gets all history; false: only that of its tables
 	spec     *plan.Rebuild
-	doubts   []string // why the result may differ from that of a version that had always run
+	doubts   []consent.Doubt // why the result may differ from that of a version that had always run
+	compared []string        // see Recompute; nil: the rebuild writes
 }
 
 // decideWithRebuild is decide for all edits, and for the rebuild that the checkpoint has.
@@ -45,6 +48,7 @@ func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*
 	}
 	r.Refusals = append(r.Refusals, mistakes...)
 	r.phase = inv.progress.Phase
+	r.rebuildSettings, _ = rebuildSettingsOf(p.Config) // makePlan has checked them
 	r.findTableConsumers()
 	if len(r.branch) > 0 {
 		r.begin()
@@ -70,9 +74,9 @@ func (r *rebuilding) refuse(format string, args ...any) {
 	}
 }
 
-func (r *rebuilding) doubt(format string, args ...any) {
-	if reason := fmt.Sprintf(format, args...); !slices.Contains(r.doubts, reason) {
-		r.doubts = append(r.doubts, reason)
+func (r *rebuilding) doubt(reason consent.Reason, format string, args ...any) {
+	if d := (consent.Doubt{Reason: reason, Text: fmt.Sprintf(format, args...)}); !slices.Contains(r.doubts, d) {
+		r.doubts = append(r.doubts, d)
 	}
 }
 
@@ -253,8 +257,11 @@ func (r *rebuilding) begin() {
 	r.spec = &plan.Rebuild{Branch: r.members(), Replays: map[string]plan.Replay{}, Watermarks: map[string]int64{}, Digests: map[string]string{}}
 	for _, e := range r.requests {
 		r.spec.Names = append(r.spec.Names, e.from.component)
-		r.spec.Lossy = r.spec.Lossy || e.verb == RebuildAnyway
+		if e.verb == RebuildAnyway {
+			r.accepted = slices.Concat(r.accepted, consent.All())
+		}
 	}
+	r.spec.Lossy = r.accepted.Has(consent.Gaps)
 	r.rebuild, r.begins = r.spec, true
 	for _, id := range r.spec.Branch {
 		if _, function := splitCall(id); !r.branch[id] && function == "" {
@@ -265,7 +272,11 @@ func (r *rebuilding) begin() {
 		r.addRows(id)
 	}
 	r.spec.Names = slices.Compact(slices.Sorted(slices.Values(r.spec.Names)))
-	r.addExits()
+	if r.compared != nil {
+		r.addComparedExits()
+	} else {
+		r.addExits()
+	}
 	for _, id := range slices.Concat(r.spec.Branch, r.spec.Copies) {
 		r.check(id)
 		r.noteResetFiles(id)
@@ -301,10 +312,76 @@ func (r *rebuilding) askConsent() {
 	}
 }
 
-func (p *Plan) doubt(reason string) {
-	if p.rebuild.Lossy {
-		p.Warnings = append(p.Warnings, reason)
+func (p *Plan) doubt(d consent.Doubt) {
+	if p.doubted = append(p.doubted, d); p.accepted.Has(d.Reason) {
+		p.Warnings = append(p.Warnings, d.Text)
 		return
 	}
-	p.Refusals = append(p.Refusals, fmt.Sprintf("%s. To accept that, write %s", reason, rebuildFlags(RebuildAnyway, p.rebuild.Names)))
+	p.Refusals = append(p.Refusals, fmt.Sprintf("%s. To accept that, add %s", d.Text, d.Reason.Flag()))
+}
+
+// Doubts returns why the result of the plan's rebuild may differ from that of a version that had always run, whether the user accepts that or not.
+func (p *Plan) Doubts() []consent.Doubt { return p.doubted }
+
+// Recompute returns the plan of a rebuild whose results are compared with some sinks and views. Each of them must have one input, and version
+// must have whole queries. The plan only has its Rebuild, its Doubts and what Survey needs. Its error says why no result can be computed.
+func Recompute(stored *Inventory, version *plan.Plan, outputs []string) (*Plan, error) {
+	c, err := rebuildSettingsOf(version.Config)
+	if err != nil {
+		return nil, err
+	}
+	if running := stored.rebuild(); running != nil && running.Progress.Phase < plan.Rebuilt {
+		return nil, fmt.Errorf("the rebuild of %s is not complete", strings.Join(running.Names, ", "))
+	}
+	inv := stored.withoutViews().afterRebuild()
+	r := &rebuilding{inv: inv, version: version, traits: map[string]job.Traits{}, branch: map[string]bool{}, compared: outputs}
+	r.Plan, r.parts = decide(inv, version, nil, false)
+	r.Refusals, r.Warnings, r.rebuildSettings = nil, nil, rebuildSettings{since: c.since, accepted: consent.All()}
+	for _, output := range outputs {
+		for _, id := range r.upstream(output)[1:] {
+			if err := r.addCompared(id); err != nil {
+				return nil, err
+			}
+		}
+	}
+	r.begin()
+	r.askConsent()
+	r.spec.Names, r.spec.Compares = outputs, true
+	for _, exit := range r.spec.Exits {
+		if _, isCopy := r.spec.Replays[exit.From]; isCopy { // the hidden tasks run with the first bolt of the branch
+			r.spec.Branch = append(r.spec.Branch, exit.To)
+		}
+	}
+	if len(r.Refusals) > 0 {
+		return nil, errors.New(r.Refusals[0])
+	}
+	return r.Plan, nil
+}
+
+// addCompared adds a bolt to the branch of Recompute. For a spout, the error says that the checkpoint does not tell what it has read.
+func (r *rebuilding) addCompared(id string) error {
+	n := r.part(id)
+	hasOtherOffsets := slices.ContainsFunc(r.Rows, func(row Row) bool { return row.State == id && row.Plan == IsRefused })
+	switch {
+	case n.Kind != spoutKind:
+		r.branch[id] = true
+	case n.of.Reloads() || n.Class == "empty":
+	case !r.hasOffsets(id):
+		return fmt.Errorf("spout %s can't be read again", id)
+	case !r.hasPast(id) || hasOtherOffsets:
+		return fmt.Errorf("the checkpoint has no offsets of spout %s", id)
+	case startsLate(n):
+		r.doubt(consent.Source, "spout %s has not read its source from the beginning", id)
+	}
+	return nil
+}
+
+// FormerID returns the id under which a component of the version is stored; "": it is new.
+func (p *Plan) FormerID(id string) string {
+	for stored, next := range p.ids {
+		if next == id {
+			return stored
+		}
+	}
+	return ""
 }

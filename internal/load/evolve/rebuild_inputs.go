@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
@@ -47,6 +48,13 @@ func (r *rebuilding) skipsHistory(spout string) bool {
 	return start == "new" || start == "end" || start == nil && n.of.CapturedTables() != nil
 }
 
+// startsLate reports whether a spout has begun after the oldest record of its source, which a rebuild would read all the same.
+func startsLate(spout *part) bool {
+	start := spout.of.Implementation.Options["start"]
+	replaysWhatItHasRead := spout.of.Has(trait.Files) || spout.of.CapturedTables() != nil && start == "first"
+	return start != nil && start != "first" && start != "beginning" && !replaysWhatItHasRead
+}
+
 // hasOffsets reports whether all spouts before a component are built-in ones with offsets.
 func (r *rebuilding) hasOffsets(id string) bool {
 	return !slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool { return !r.part(spout).Builtin || !r.part(spout).Offsets })
@@ -75,7 +83,8 @@ func (r *rebuilding) upserts(e plan.Edge) bool {
 	n := r.part(e.To)
 	if n.stateful() || n.of.FeedsBack() || r.isOutput(e.To) {
 		isTableOfJoin := n.Kind == "join" && r.isTable(e) && !r.hasEventTime(e.From)
-		return r.inputOf(e).Changes || r.isReloadedLookup(e) || isTableOfJoin
+		isComparedCopy := slices.Contains(r.compared, e.To) && r.isCaptured(e.From)
+		return r.inputOf(e).Changes || r.isReloadedLookup(e) || isTableOfJoin || isComparedCopy
 	}
 	return !slices.ContainsFunc(r.edgesFrom(e.To), func(next plan.Edge) bool { return !r.upserts(next) })
 }
@@ -122,9 +131,12 @@ func (r *rebuilding) replay(from string, table bool) {
 			r.refuse("spout %s can't be read again, so nothing after it can be rebuilt: only built-in spouts with offsets can. Use --reset-state, or backfill a new topology with --first", id)
 		case n.Kind == spoutKind:
 			if n.Earlier != "" {
-				r.doubt("the history of spout %s includes what it has read from %s, and its source is %s now: %s has it read only that", id, secrets.URL(n.Earlier), secrets.URL(n.Target), flag(Reset, id))
+				r.doubt(consent.Source, "the history of spout %s includes what it has read from %s, and its source is %s now: %s has it read only that", id, secrets.URL(n.Earlier), secrets.URL(n.Target), flag(Reset, id))
 			}
 			earlier, twice := r.spec.Replays[id]
+			if hasPastRows := !r.isCaptured(id) && !n.of.ReloadsByDifference(); hasPastRows && r.compared != nil { // nothing after the cut may be read
+				table = false
+			}
 			r.spec.Replays[id] = plan.Replay{Range: r.rangeOf(id, table && (!twice || earlier.Table)), First: r.isLookedUp(id)}
 		case !slices.Contains(r.spec.Copies, id):
 			r.spec.Copies = append(r.spec.Copies, id)
@@ -168,30 +180,31 @@ func (r *rebuilding) check(id string) {
 	wasRunning := r.former(id) != nil && !r.former(id).Unused
 	emitsCapturedChanges := emitsChanges(n) && r.isCaptured(id)
 	if emitsCapturedChanges && (isRebuilt || wasRunning) {
-		r.doubt("%s is computed from a new snapshot, so it emits none of the changes that the job has not read yet", id)
+		r.doubt(consent.Snapshot, "%s is computed from a new snapshot, so it emits none of the changes that the job has not read yet", id)
 	}
 	if !isRebuilt {
 		return
 	}
 	for _, spout := range sourcesOf(r.version, id) {
 		if r.skipsHistory(spout) {
-			r.doubt("spout %s has no offsets and starts with new input, so its history is not read: let it start at its beginning", spout)
+			r.doubt(consent.Source, "spout %s has no offsets and starts with new input, so its history is not read: let it start at its beginning", spout)
 		}
 	}
-	for _, reason := range r.traitsOf(id).Volatile {
-		r.doubt("%s %s", id, reason)
+	for _, d := range r.traitsOf(id).Volatile {
+		r.doubt(d.Reason, "%s %s", id, d.Text)
 	}
 	looksUp := n.Kind == "join" && len(r.version.AwaitedTables(id)) > 0
 	switch {
 	case n.Kind == queryKind:
 	case looksUp:
-		r.doubt("%s looks up the rows that its table has now, and not those that it had then", id)
+		r.doubt(consent.Lookups, "%s looks up the rows that its table has now, and not those that it had then", id)
 	case n.Kind == "dedupe" || n.Kind == "rate_limit" || n.of.ToldTime() && !r.hasEventTime(id) && !strings.Contains(n.Shape, "tuples="):
-		r.doubt("%s goes by the processing time, which is that of the rebuild for all history", id)
+		r.doubt(consent.Clock, "%s goes by the processing time, which is that of the rebuild for all history", id)
 	case expires(n.of):
-		r.doubt("%s has a time to live, so expired keys come back", id)
+		r.doubt(consent.Clock, "%s has a time to live, so expired keys come back", id)
 	}
 	if !n.Builtin {
+		r.calls = append(r.calls, id)
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the rebuild calls the code of %s again for all history, with its side effects", id))
 	}
 }
@@ -219,7 +232,7 @@ func (r *rebuilding) addWatermark(id string) {
 		}
 	}
 	// What the end of the input has flushed stays open in the branch, unless a sink keeps it. A copy gets no later chance to emit it.
-	flushes := !r.branch[id] || r.continuesAfter(id)
+	flushes := !r.branch[id] || r.continuesAfter(id) || r.compared != nil
 	if o == nil || !o.stateful() {
 		if flushes && r.hasReadAll(id) {
 			r.spec.Watermarks[id] = plan.EndOfInput
@@ -227,8 +240,8 @@ func (r *rebuilding) addWatermark(id string) {
 		return
 	}
 	h := cmp.Or(r.inv.components[o.ID], &holdings{})
-	if h.behind && flushes && !r.live {
-		r.doubt("the former version was stopped while %s was emitting the results of its watermark, so some would be missed or repeated: run that version until they are written", o.ID)
+	if h.behind && flushes && !r.live && r.compared == nil {
+		r.doubt(consent.Cut, "the former version was stopped while %s was emitting the results of its watermark, so some would be missed or repeated: run that version until they are written", o.ID)
 	}
 	switch {
 	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()), h.ended && r.keepsFlushedWindows(id):

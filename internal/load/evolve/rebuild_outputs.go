@@ -6,9 +6,13 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
+	"github.com/gstorm/gstorm/internal/model/timerange"
+	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // addExits decides what each output of the branch gets of the history.
@@ -17,7 +21,14 @@ func (r *rebuilding) addExits() {
 	r.spec.Supersedes = true
 	for _, e := range r.outputs() {
 		exit := r.exitOf(e)
-		switch isNew := r.isNewOutput(e); {
+		isNew, result := r.isNewOutput(e), r.noteResult(&exit)
+		isRanged := exit.Range != nil
+		if getsAllRows := isNew || writesAll || exit.Upserts; getsAllRows && !isRanged && !result.isTotal && r.since != "" {
+			r.refuse("--since needs a sink with a key, and a TIMESTAMP or DATE in that key or in rows that are no aggregates, and %s has none: leave out --since", e.To)
+		}
+		switch {
+		case isRanged:
+			exit.Prunes, exit.View = exit.Prunes && !isNew && result.boundsDeletes, exit.View && result.boundsDeletes
 		case isNew, writesAll && !exit.Upserts:
 			r.Rows = append(r.Rows, Row{State: e.To, Plan: IsFilled, Details: "it gets all results of the history, and nothing in it is deleted"})
 			continue
@@ -27,7 +38,7 @@ func (r *rebuilding) addExits() {
 			exit, r.spec.Supersedes = plan.Exit{Edge: e}, false
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s only gets the keys that change from now on: with --write it gets the result of each key", e.To))
 		case !exit.Upserts && r.updates(e.From):
-			r.doubt("the result of %s updates and has no key, so %s can't be corrected, and later deletes may not match its rows: give it a new target", e.From, e.To)
+			r.doubt(consent.Cut, "the result of %s updates and has no key, so %s can't be corrected, and later deletes may not match its rows: give it a new target", e.From, e.To)
 		case !exit.Upserts:
 			r.spec.Supersedes = false // a letter is the only way to write its tuple
 		}
@@ -40,13 +51,100 @@ func (r *rebuilding) addExits() {
 		r.spec.Exits = append(r.spec.Exits, exit)
 	}
 	r.checkCarried()
+	if r.since != "" && !slices.ContainsFunc(r.spec.Exits, func(e plan.Exit) bool { return e.Range != nil }) && len(r.Refusals) == 0 {
+		r.refuse("--since limits no result of this rebuild, because none goes to a sink whose key has a time: leave it out")
+	}
+}
+
+// addComparedExits is addExits for Recompute.
+func (r *rebuilding) addComparedExits() {
+	for _, output := range r.compared {
+		e := r.version.EdgesInto(output)[0]
+		exit := r.exitOf(e)
+		r.noteResult(&exit)
+		if r.part(e.From).Kind == spoutKind {
+			r.addEntries(output)
+		}
+		r.checkRelay(e)
+		r.spec.Exits = append(r.spec.Exits, exit)
+	}
+}
+
+// result is what decides about an output if the history has gaps.
+type result struct {
+	output        string
+	time          *timerange.Column // nil: its rows have none
+	boundsDeletes bool              // it can delete only the rows from a time on
+	isTotal       bool              // each of its rows can depend on input of any age
+}
+
+// noteResult adds the result of an exit to the plan, and gives the exit the range of --since.
+func (r *rebuilding) noteResult(exit *plan.Exit) result {
+	aggregates, accumulates := false, false
+	for _, id := range r.upstream(exit.From) {
+		n, traits := r.part(id), r.traitsOf(id)
+		counts := n.Kind == "count" || n.Class == "persistent_aggregate"
+		aggregates = aggregates || counts || traits.Aggregates
+		accumulates = accumulates || traits.Accumulates || len(n.States) > 0 && !counts
+	}
+	found, to := result{output: exit.To}, r.part(exit.To)
+	if exit.Upserts && to.Kind != codeKind {
+		found.time = r.timeOf(*exit, !aggregates && !accumulates && !r.afterWindows(exit.From))
+	}
+	found.isTotal = accumulates || aggregates && found.time == nil
+	if found.time != nil {
+		isDatabase := to.of.Implementation.Options["upsert"] != nil
+		found.boundsDeletes = isDatabase || to.Kind == viewKind && slices.Contains(exit.Key, found.time.Field)
+	}
+	if found.time != nil && r.since != "" {
+		exit.Range, _ = found.time.Since(r.since) // rebuildSettingsOf has checked it
+	}
+	r.results = append(r.results, found)
+	return found
+}
+
+// timeOf returns the field of an exit that has the time of a row; nil: there is none. Unless each row stems from one event, the field is in the key.
+func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
+	const start, end = "window_start", "window_end"
+	stream := r.part(exit.From).of.Outputs[exit.Stream]
+	candidates := slices.Concat(exit.Key, r.traitsOf(r.queryOf(exit.From)).Key)
+	if isPerEvent {
+		for _, spout := range sourcesOf(r.version, exit.From) {
+			candidates = append(candidates, fmt.Sprint(r.part(spout).of.Config[gstorm.TimeField]))
+		}
+		candidates = append(candidates, stream.Fields...)
+	}
+	zone, hasWindows := "", false
+	for _, id := range r.upstream(exit.From) {
+		if n := r.part(id); n.Kind == "window" {
+			zone, _ = n.of.Implementation.Options["zone"].(string)
+			hasWindows = true
+		}
+	}
+	written := names(plainOptions(r.part(exit.To).of.Implementation.Options)["fields"])
+	kindOf := func(field string) value.Kind { return typed.Of(stream.Types, field).Kind }
+	candidates = slices.DeleteFunc(candidates, func(field string) bool {
+		isTime := kindOf(field) == value.TimestampKind || kindOf(field) == value.DateKind || hasWindows && (field == start || field == end)
+		isWritten := len(written) == 0 || slices.Contains(written, field)
+		return !isTime || !isWritten || !stream.Fields.Contains(field)
+	})
+	if len(candidates) == 0 {
+		return nil
+	}
+	field := candidates[0]
+	if slices.Contains(candidates, start) {
+		field = start
+	} else if slices.Contains(candidates, end) {
+		field = end
+	}
+	return &timerange.Column{Field: field, IsDate: kindOf(field) == value.DateKind, IsEnd: field == end, Zone: zone, HasOffset: kindOf(field) != value.TimestampKind}
 }
 
 // checkTarget names an output that may or may not have the results of the former version.
 func (r *rebuilding) checkTarget(out plan.Edge) {
 	n := r.part(out.To)
 	if !slices.ContainsFunc(r.inv.storedParts(r.parts), func(o *part) bool { return o.Kind == n.Kind && o.Target == n.Target }) && n.Target != "" {
-		r.doubt("%s writes to %s, which may be its former target, so it gets no results of the history: add --write if the target is new", out.To, secrets.URL(n.Target))
+		r.doubt(consent.Cut, "%s writes to %s, which may be its former target, so it gets no results of the history: add --write if the target is new", out.To, secrets.URL(n.Target))
 	}
 }
 
@@ -57,7 +155,7 @@ func (r *rebuilding) checkNewStreams(out plan.Edge) {
 			n := r.part(e.From)
 			isTable := r.isTable(e) && !r.hasOnlyFiniteInput(e) || r.upserts(e) || r.isLookedUp(e.From)
 			if n.Kind == spoutKind && n.Class != "empty" && !r.hasPast(e.From) && !isTable && (!r.afterWindows(out.From) || n.of.EndsWithFiles()) {
-				r.doubt("spout %s starts at its beginning, and %s would get no results of what its source has now: --write writes all results", e.From, out.To)
+				r.doubt(consent.Cut, "spout %s starts at its beginning, and %s would get no results of what its source has now: --write writes all results", e.From, out.To)
 			}
 		}
 	}
@@ -178,7 +276,7 @@ func (r *rebuilding) checkCarried() {
 			areResults := slices.ContainsFunc(r.version.EdgesInto(id), func(e plan.Edge) bool { return r.afterWindows(e.From) })
 			for _, exit := range r.spec.Exits {
 				if !exit.Upserts && slices.Contains(r.upstream(exit.From), id) && (areResults || !r.afterWindows(exit.From)) {
-					r.doubt("the last checkpoint has unhandled tuples of %s, whose results %s would never get: %s", id, exit.To, finishFirst)
+					r.doubt(consent.Unwritten, "the last checkpoint has unhandled tuples of %s, whose results %s would never get: %s", id, exit.To, finishFirst)
 				}
 			}
 		}
@@ -190,6 +288,8 @@ func (r *rebuilding) addExitRows() {
 	for _, exit := range r.spec.Exits {
 		row := Row{State: exit.To, Plan: IsContinued}
 		switch {
+		case exit.Range != nil:
+			row.Plan, row.Details = IsCorrected, "it is stale until the history is read, and then gets "+exit.Range.Rows(exit.Range.From)+"; earlier ones stay"
 		case exit.Upserts:
 			row.Plan, row.Details = IsCorrected, "it is stale until the history is read, and then gets the row of each key"
 		case r.afterWindows(exit.From):

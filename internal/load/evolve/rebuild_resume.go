@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
 )
 
@@ -81,7 +82,7 @@ func (r *rebuilding) restart(running *plan.Rebuild) {
 	}
 	for _, exit := range r.spec.Exits {
 		if !exit.Upserts && !r.afterWindows(exit.From) {
-			r.doubt("%s would never get the results that the unfinished rebuild has not written yet", exit.To)
+			r.doubt(consent.Unwritten, "%s would never get the results that the unfinished rebuild has not written yet", exit.To)
 		}
 	}
 	for id, watermark := range running.Watermarks {

@@ -1,6 +1,7 @@
 package evolve
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,8 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -76,20 +79,35 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	if !p.begins {
 		return
 	}
+	var missing gaps
 	for _, spout := range slices.Sorted(maps.Keys(p.rebuild.Replays)) {
-		p.surveySource(s, spout, strict)
+		extent := p.surveySource(s, spout, strict)
+		if len(extent.Missing) > 0 {
+			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
+			missing.until = max(missing.until, extent.GoneUntil)
+		}
 	}
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {
 		if extent, _ := s.Extent(spout, p.resetFiles[spout]); len(extent.Removed) > 0 { // the spout reports an error when it reads
-			p.doubt(fmt.Sprintf("spout %s starts over without files that it has read, so the result would lack their rows unless you restore them first: %s", spout, summary(extent.Removed)))
+			missing.clauses = append(missing.clauses, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(extent.Removed)))
 		}
+	}
+	if missing.clauses != nil {
+		p.guardAgainst(missing)
+	}
+	if p.withoutFills != nil && p.Err() != nil && !p.isUnsurveyed {
+		p.giveUpFills(s, strict)
+		return
 	}
 	for _, exit := range p.rebuild.Exits {
 		row := slices.IndexFunc(p.Rows, func(r Row) bool { return r.State == exit.To && r.Plan == IsCorrected })
 		switch {
 		case row < 0 || !exit.Upserts:
 		case exit.View || exit.Prunes && s.Prunes(exit.To):
-			p.Rows[row].Details += "; all its other rows are deleted"
+			p.Rows[row].Details += "; " + describeDeletes(exit.Range)
+		case missing.clauses != nil && !p.accepted.Has(consent.Deletes):
+			p.Rows[row].Details += "; nothing in it is deleted"
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%s keeps the rows that the result lacks, because their input may be gone: %s deletes them", exit.To, consent.Deletes.Flag()))
 		case len(exit.Key) > 0:
 			p.Warnings = append(p.Warnings, fmt.Sprintf("%s can't list its keys, or has other writers, so it gets no deletes for keys that only the former version had: "+
 				"delete them yourself, or give it a new target", exit.To))
@@ -97,9 +115,73 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	}
 }
 
-func (p *Plan) surveySource(s Surveyor, spout string, strict bool) {
+// describeDeletes returns a clause about the rows that a sink loses. r may be nil.
+func describeDeletes(r *timerange.Range) string {
+	switch {
+	case r == nil:
+		return "all its other rows are deleted"
+	case r.HasGaps:
+		return fmt.Sprintf("its other rows are only deleted after the earliest %s that the history gives", r.Field)
+	}
+	return "its other rows of that range are deleted"
+}
+
+// gaps is what the sources of a rebuild lack.
+type gaps struct {
+	clauses []string
+	until   int64 // see history.Extent.GoneUntil
+}
+
+// guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
+func (p *Plan) guardAgainst(missing gaps) {
+	p.rebuild.Lossy = true
+	cause := strings.Join(missing.clauses, "; ")
+	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
+	for _, r := range p.results {
+		if r.isTotal {
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would be replaced by smaller ones", r.output)})
+		}
+		var exit *plan.Exit
+		if i := slices.IndexFunc(p.rebuild.Exits, func(e plan.Exit) bool { return e.To == r.output && e.Upserts }); i >= 0 {
+			exit = &p.rebuild.Exits[i]
+		}
+		isLimited := exit != nil && exit.Range != nil && exit.Range.From > missing.until
+		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
+		if exit != nil {
+			p.guardExit(exit, r, missing)
+		}
+	}
+	advice := ""
+	switch first := (timerange.Column{}).Bound(missing.until + 1).Value; {
+	case isAfterGaps:
+		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part")
+		return
+	case canLimit && missing.until > 0:
+		advice = ". --since " + first + ", or a later time, leaves the rows before it as they are"
+	case canLimit:
+		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
+	}
+	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice})
+}
+
+// guardExit limits the deletes of an exit to the times that the history has.
+func (p *Plan) guardExit(exit *plan.Exit, r result, missing gaps) {
+	if exit.Range != nil {
+		exit.Range.SkipsEarliest = !p.accepted.Has(consent.Gaps) || p.rebuild.Compares
+	}
+	switch {
+	case p.accepted.Has(consent.Deletes):
+	case !r.boundsDeletes || r.isTotal:
+		exit.Prunes, exit.View = false, exit.View && p.rebuild.Compares
+	default:
+		exit.Range = cmp.Or(exit.Range, &timerange.Range{Column: *r.time, From: timerange.Beginning})
+		exit.Range.HasGaps, exit.Range.GoneUntil = true, missing.until
+	}
+}
+
+func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent history.Extent) {
 	if slices.ContainsFunc(p.Rows, func(r Row) bool { return r.State == spout && r.Plan == IsRefused }) {
-		return // its offsets mean something else
+		return extent // its offsets mean something else
 	}
 	past := p.rebuild.Replays[spout].Range
 	extent, err := s.Extent(spout, past)
@@ -108,19 +190,27 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) {
 		p.Refusals = append(p.Refusals, fmt.Sprintf("%s needs the history of spout %s, but %v. %s has the spout start over for all its consumers",
 			strings.Join(p.rebuild.Names, ", "), spout, err, flag(Reset, spout)))
 	case err != nil && strict:
+		p.isUnsurveyed = true
 		p.Refusals = append(p.Refusals, fmt.Sprintf("the history of spout %s can't be checked: %v", spout, err))
 	case err != nil:
 		p.Warnings = append(p.Warnings, fmt.Sprintf("the history of spout %s is checked when the version starts, because it can't be from here: %v", spout, err))
 	case extent.Snapshot && !past.Table:
-		p.doubt(fmt.Sprintf("spout %s has only the current rows of its tables, and not their past changes, so recent changes come twice", spout))
+		p.doubt(consent.Doubt{Reason: consent.Snapshot, Text: fmt.Sprintf("spout %s has only the current rows of its tables, and not their past changes, so recent changes come twice", spout)})
 	}
-	if len(extent.Missing) > 0 {
-		p.doubt(fmt.Sprintf("the history of %s is incomplete, so the result would be too: %s", spout, summary(extent.Missing)))
+	if extent.Snapshot {
+		p.snapshots = append(p.snapshots, spout)
 	}
 	if i := slices.IndexFunc(p.Rows, func(r Row) bool { return r.State == spout }); i >= 0 && err == nil {
 		p.Rows[i].Details += "; the rebuild reads " + extent.String()
 	}
+	return extent
 }
+
+// Snapshots returns the spouts of the rebuild that give their current rows, and not those of the checkpoint. It follows Survey.
+func (p *Plan) Snapshots() []string { return p.snapshots }
+
+// Calls returns the bolts of the rebuild that are the user's code.
+func (p *Plan) Calls() []string { return p.calls }
 
 // summary joins the first of some clauses.
 func summary(clauses []string) string {
@@ -159,4 +249,15 @@ type rebuildPlan struct {
 	dropped    []string      // the branch of an abandoned replay, whose carried tuples are history
 	offers     map[string]map[string]history.Range
 	resetFiles map[string]history.Range // see noteResetFiles
+
+	rebuildSettings
+	doubted      []consent.Doubt
+	results      []result
+	calls        []string // see Calls
+	snapshots    []string // see Snapshots
+	isUnsurveyed bool     // a source has not answered
+
+	unfilled     []newTable // they only get new input
+	fills        []newTable // they are rebuilt, although the user has not asked for that
+	withoutFills *Plan      // nil: there are no fills
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
@@ -31,9 +32,9 @@ func (r *rebuilding) checkTiming(out plan.Edge) {
 	switch {
 	case r.hasReadAll(out.From) && !r.afterWindows(out.From):
 	case !slices.Equal(timing(before, now), timing(now, now)):
-		r.doubt("the new version may have other windows, or hold its rows for another time, "+consequence, out.To)
+		r.doubt(consent.Cut, "the new version may have other windows, or hold its rows for another time, "+consequence, out.To)
 	case uncertain >= 0:
-		r.doubt("an edit can change when %s emits, "+consequence, now[uncertain].ID, out.To)
+		r.doubt(consent.Cut, "an edit can change when %s emits, "+consequence, now[uncertain].ID, out.To)
 	}
 }
 

@@ -158,8 +158,13 @@ func (l *Loaded) Survey(ctx context.Context, p *evolve.Plan, version *plan.Plan,
 		return nil
 	}
 	opened, _ := secrets.Open(ctx, secrets.Options{Plan: version, Logger: slog.New(slog.DiscardHandler), Source: source, Missing: secrets.HowToGive})
-	p.Survey(survey.Connectors{Context: ctx, Version: version, Builtin: l.builtins.New, Secrets: opened}, false)
+	p.Survey(l.Connectors(ctx, version, opened), false)
 	return opened.Close()
+}
+
+// Connectors returns what asks the sources of a version, with secrets that may be nil.
+func (l *Loaded) Connectors(ctx context.Context, version *plan.Plan, opened *secrets.Store) survey.Connectors {
+	return survey.Connectors{Context: ctx, Version: version, Builtin: l.builtins.New, Secrets: opened}
 }
 
 // Choice returns a line for the user that says which of several topologies in the file was loaded. It is empty if the file has only

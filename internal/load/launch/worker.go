@@ -16,7 +16,7 @@ import (
 	"github.com/gstorm/gstorm/adapters/python"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/host/child"
-	"github.com/gstorm/gstorm/internal/load/survey"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/observe/loglevel"
@@ -53,6 +53,8 @@ type Options struct {
 	Spill func(dir string, memory int64) (spill.Store, error)
 	// SpillDir is the default of gstorm.StateSpillDir; "": the directory for temporary files.
 	SpillDir string
+	// Compare is that of host.Options. With it, the plan has its rebuild already, and State only has values of that.
+	Compare func(ctx context.Context, sink string, result history.Result)
 
 	Print      func(component string, task int, line string)
 	Observe    func(t *gstorm.Tuple)
@@ -117,15 +119,15 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 	if err != nil {
 		return nil, &InvalidError{err}
 	}
-	if commits != nil {
+	if commits != nil && o.Compare == nil {
 		evolved := newEvolving(commits, p, w.Letters, &o)
-		if err := evolved.makePlan(survey.Connectors{Context: ctx, Version: p, Builtin: l.builtins.New, Secrets: w.Secrets}); err != nil {
+		if err := evolved.makePlan(l.Connectors(ctx, p, w.Secrets)); err != nil {
 			return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}
 		}
 		if p, err = evolved.plan.Wire(p); err == nil {
 			commits, p = evolved, p.WithRebuild(evolved.plan.Rebuild())
 		}
-	} else if slices.ContainsFunc(p.Components, hasUsersCode) { // a shared view would turn on redelivery for these bolts too
+	} else if commits == nil && slices.ContainsFunc(p.Components, hasUsersCode) { // a shared view would turn on redelivery for these bolts too
 		p, err = sharing.Layout{}.Wire(p)
 	}
 	if err != nil {
@@ -135,7 +137,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		Plan: p, Logger: o.Logger, Levels: o.Levels, Queries: o.Queries, Secrets: w.Secrets, Letters: w.Letters, SharedLetters: o.SharedLetters, Commits: commits, CostlyCommits: o.CostlyCommits, Traces: o.Traces,
 		Launch: w.launch, Builtin: l.builtins.New, Libraries: libraries(), Print: o.Print, PrintInProcess: o.PrintInProcess, Observe: o.Observe,
 		Guard: guard, Threads: o.Dedicated, Hold: o.Hold, Starter: o.Starter, Share: o.Share, DrainLimit: o.DrainLimit, HowToCut: o.HowToCut, EnforceResources: o.EnforceResources,
-		Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, CatchUp: o.CatchUp, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
+		Compare: o.Compare, Clock: o.Clock, OnError: o.OnError, StopAtBugs: o.StopAtBugs, CatchUp: o.CatchUp, Spill: o.spill(p.Config), Machine: o.machine(p.Config), Heap: o.heap(),
 	})
 	if err != nil {
 		return nil, &InvalidError{errors.Join(w.Secrets.Error(err), w.Secrets.Close())}

@@ -81,6 +81,15 @@ func readsOtherFiles(spout *plan.Component) bool {
 	})
 }
 
+// NewBolt returns an instance of a built-in bolt, which is not opened.
+func (c Connectors) NewBolt(id string) (gstorm.Bolt, error) {
+	_, newBolt, err := c.constructors(id)
+	if err != nil {
+		return nil, c.Secrets.Error(err)
+	}
+	return newBolt(), nil
+}
+
 // Prunes implements evolve.Surveyor.
 func (c Connectors) Prunes(sink string) bool {
 	_, newBolt, err := c.constructors(sink)

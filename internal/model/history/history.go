@@ -25,10 +25,14 @@ type Extent struct {
 	Records, Bytes int64
 	// Missing has a clause for each part that is gone, such as "retention has deleted the offsets 0 to 99 of orders/0".
 	Missing []string
+	// GoneUntil is the latest time that these parts can have, in milliseconds since 1970; 0: it is not known.
+	GoneUntil int64
 	// Removed has a clause for each file that a spout would not read after a reset, not even in an edited version.
 	Removed []string
 	// Snapshot says that the source has the current rows of a table in place of its changes.
 	Snapshot bool
+	// HasRead reports whether a spout with some offsets has emitted all changes before the survey; nil: the source has no such changes.
+	HasRead func(offsets map[string]json.RawMessage) bool
 }
 
 // String returns how much will be read, such as "about 1200 records".
@@ -66,7 +70,14 @@ type Pruner interface {
 	// Prune deletes each row whose key is that of none of the tuples, and returns how many. A tuple is one that the sink could get, with its
 	// types converted, and is valid until the next one. If keep yields an error, nothing is deleted. A missing target has no rows.
 	// Prune is called on an instance that is never opened, while the sink has nothing to write, and again after an error or a crash.
-	Prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error]) (deleted int64, err error)
+	// Rows before from stay, unless that is nil. Only the sinks of databases take one.
+	Prune(ctx context.Context, task *gstorm.TaskContext, keep iter.Seq2[*gstorm.Tuple, error], from *Bound) (deleted int64, err error)
+}
+
+// Bound is the lowest value of a column with times or dates.
+type Bound struct {
+	Field string
+	Value string // as in ISO 8601
 }
 
 // UnsupportedError says that a spout never has a past to read.

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"regexp"
@@ -100,6 +101,9 @@ func (p *Plan) WithRebuild(r *Rebuild) *Plan {
 			c.Consumers[stream] = slices.Clone(consumers)
 		}
 	}
+	if r.Compares {
+		next.idleOthers()
+	}
 	if r.Progress.Phase == Replaying {
 		next.addHistory()
 	}
@@ -107,7 +111,11 @@ func (p *Plan) WithRebuild(r *Rebuild) *Plan {
 		next.addRelay(entry.From, entry.Edge, Buffer, i)
 	}
 	for i, exit := range r.Exits {
-		next.addRelay(exit.From, exit.Edge, Gate, i)
+		from := exit.From
+		if _, isCopy := r.Replays[from]; isCopy {
+			from = HiddenID(from, Reader, 0)
+		}
+		next.addRelay(from, exit.Edge, Gate, i)
 	}
 	next.order()
 	for i := range next.Components {
@@ -118,6 +126,32 @@ func (p *Plan) WithRebuild(r *Rebuild) *Plan {
 	}
 	return &next
 }
+
+// idleOthers replaces all components that a rebuild which compares does not need, so that nothing is consumed or written.
+func (p *Plan) idleOthers() {
+	for i := range p.Components {
+		c := &p.Components[i]
+		isOutput := slices.ContainsFunc(p.Rebuild.Exits, func(e Exit) bool { return e.To == c.ID })
+		isComputed := func(other *Component) bool { return slices.Contains(p.Rebuild.Branch, other.ID) }
+		isLookedUp := c.Kind == gstorm.SpoutKind && c.Reloads() && p.visible.LeadsTo(c.ID, isComputed)
+		if isComputed(c) && !isOutput || isLookedUp {
+			continue
+		}
+		*c = Component{Config: p.Config, TaskIDs: c.TaskIDs, Consumers: c.Consumers, Component: gstorm.Component{
+			ID: c.ID, Kind: c.Kind, Outputs: c.Outputs, Inputs: c.Inputs, Parallelism: c.Parallelism, Tasks: c.Tasks,
+			Implementation: gstorm.Implementation{Type: gstorm.NativeImplementation, NewSpout: func() gstorm.Spout { return idle{} }, NewBolt: func() gstorm.Bolt { return idle{} }},
+		}}
+	}
+}
+
+// idle is a spout without tuples, and a bolt that drops all.
+type idle struct{}
+
+// Next implements gstorm.Spout.
+func (idle) Next(context.Context, *gstorm.SpoutCollector) error { return gstorm.ErrFinished }
+
+// Execute implements gstorm.Bolt.
+func (idle) Execute(context.Context, *gstorm.Tuple, *gstorm.Collector) error { return nil }
 
 // addHistory adds the readers and the copies, and connects them with the branch.
 func (p *Plan) addHistory() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -28,6 +29,9 @@ type Rebuild struct {
 	Supersedes bool `json:"supersedes,omitempty"`
 	// Lossy says that the user accepts gaps in the history.
 	Lossy bool `json:"lossy,omitempty"`
+
+	// Compares says that the results are compared with the sinks, and not written. Nothing else runs, and no checkpoint is stored.
+	Compares bool `json:"-"`
 
 	Progress Progress `json:"-"` // as of the last checkpoint
 }
@@ -98,6 +102,8 @@ type Exit struct {
 	Prunes  bool   `json:"prunes,omitempty"` // nothing else writes to the sink, so its other keys are obsolete
 	View    bool   `json:"view,omitempty"`   // the sink is a materialized view, whose keys the gate has under StaleKey
 	Copies  bool   `json:"copies,omitempty"` // that view has its rows also outside of checkpoints, and gets a history.ObsoleteRow for each deleted one
+	// Range limits the rows that an exit with Upserts writes and deletes; nil: it concerns all.
+	Range *timerange.Range `json:"range,omitempty"`
 }
 
 // StaleKey returns the key under which a gate stores that a view has a row of the former version.

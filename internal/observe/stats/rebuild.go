@@ -53,11 +53,19 @@ func (r Rebuild) String() string {
 
 // Rebuilds returns a sentence for each rebuild that is not complete.
 func (s *Snapshot) Rebuilds() (lines []string) {
+	for _, r := range s.RebuildProgress() {
+		lines = append(lines, r.String())
+	}
+	return lines
+}
+
+// RebuildProgress returns the rebuilds that are not complete.
+func (s *Snapshot) RebuildProgress() (all []Rebuild) {
 	for _, m := range s.Metrics {
 		var r Rebuild
 		if m.Name == RebuildMetric && json.Unmarshal(m.Value, &r) == nil && r.String() != "" {
-			lines = append(lines, r.String())
+			all = append(all, r)
 		}
 	}
-	return lines
+	return all
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/tables"
+	"github.com/gstorm/gstorm/internal/query/captured"
 	"github.com/gstorm/gstorm/internal/query/reloaded"
 	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -31,14 +32,17 @@ type lookupTables struct {
 
 func (t *lookupTables) loading() bool { return t.loaded != nil && !t.loaded() }
 
-// staleLookupWarning is for the first row that a lookup of a query drops, if it has a table with eventtime.TableInput.Lags.
+// staleLookupWarning is for the first row that a lookup of a query drops, if a later load of its table may have the key.
 const staleLookupWarning = "the lookup drops a row, because its table had no row with that key when it was last loaded. " +
 	"To add such a row once the table has its partner, join without FOR SYSTEM_TIME AS OF; to keep it at once, use a LEFT JOIN"
 
 // AwaitTables implements eventtime.TableBolt.
 func (k *keeper) AwaitTables(inputs []eventtime.TableInput, loaded func() bool) {
 	k.tables = lookupTables{inputs, loaded}
-	if lags := slices.ContainsFunc(inputs, func(in eventtime.TableInput) bool { return in.Lags }); lags && !k.isOfFlow && k.log != nil {
+	lags := slices.ContainsFunc(inputs, func(in eventtime.TableInput) bool { return in.Lags })
+	isLoadedAgain := slices.ContainsFunc(inputs, func(in eventtime.TableInput) bool { return in.Reloads }) || slices.ContainsFunc(k.captured, captured.Fields.IsReloaded)
+	mayGetRowLater := lags || isLoadedAgain && k.context != nil && k.context.Commits
+	if mayGetRowLater && !k.isOfFlow && k.log != nil {
 		k.plan.Context.OnFirstMiss = func(key value.Row) { k.log.Warn(staleLookupWarning, "key", fmt.Sprint(key)) }
 	}
 	k.flow.AwaitTables(k.tables.loading)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -28,8 +29,10 @@ type Traits struct {
 	Views []string
 	// Inputs has an element for each table that it reads.
 	Inputs []InputTraits
+	// Aggregates says that a result depends on rows of any age, unless its key has a time. With Accumulates it does so even then.
+	Aggregates, Accumulates bool
 	// Volatile has a clause for each reason why the same input can give another result at another time.
-	Volatile []string
+	Volatile []consent.Doubt
 }
 
 // InputTraits describes a table of a query.
@@ -96,9 +99,8 @@ func traitsOf(statements []string, number int) (t Traits) {
 	last := p.Stages[len(p.Stages)-1]
 	t.OnlyLooksUp = !p.Updating && onlyLooksUp(p, last, last.Root, false)
 	if t.Volatile == nil && (p.Ticks || p.UsesClock) {
-		t.Volatile = []string{"reads the processing time, which is that of the rebuild for all history"}
+		t.doubt(consent.Clock, "reads the processing time, which is that of the rebuild for all history")
 	}
-	t.Volatile = slices.Compact(slices.Sorted(slices.Values(t.Volatile)))
 	return t
 }
 
@@ -135,18 +137,26 @@ func onlyLooksUp(p *planner.Plan, stage *planner.Stage, n *operator.Node, isLook
 	return !slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return !onlyLooksUp(p, stage, input, isLookedUp) })
 }
 
+func (t *Traits) doubt(reason consent.Reason, clause string) {
+	if d := (consent.Doubt{Reason: reason, Text: clause}); !slices.Contains(t.Volatile, d) {
+		t.Volatile = append(t.Volatile, d)
+	}
+}
+
 // add adds the traits of a node and its inputs.
 func (t *Traits) add(n *operator.Node) {
 	var ttl *operator.TTL
 	switch step := n.Operator.(type) {
 	case *operator.Group:
-		t.Windows, ttl = t.Windows || step.Windowed, step.TTL
+		t.Windows, t.Aggregates, ttl = t.Windows || step.Windowed, t.Aggregates || !step.Windowed, step.TTL
 	case *operator.Top:
-		t.Windows, ttl = t.Windows || step.Windowed, step.TTL
+		t.Windows, t.Aggregates, ttl = t.Windows || step.Windowed, t.Aggregates || !step.Windowed, step.TTL
+	case *operator.Over:
+		t.Accumulates = true
 	case *operator.Join:
 		t.Delays, ttl = t.Delays || step.Bounds != nil && step.Outer != [2]bool{}, step.TTL
 	case *operator.Analytic:
-		ttl = step.TTL
+		t.Accumulates, ttl = true, step.TTL
 	case *operator.Sorter:
 		t.Delays = true
 	case *operator.Lead, *operator.Match:
@@ -156,13 +166,13 @@ func (t *Traits) add(n *operator.Node) {
 	case *operator.Lookup:
 		t.Delays = t.Delays || step.Versioned
 		if !step.Versioned {
-			t.Volatile = append(t.Volatile, "looks up the rows that its table has now, and not those that it had then")
+			t.doubt(consent.Lookups, "looks up the rows that its table has now, and not those that it had then")
 		} else if step.Latest != nil {
-			t.Volatile = append(t.Volatile, "needs old versions of a table, which a snapshot or a compacted topic lacks")
+			t.doubt(consent.Lookups, "needs old versions of a table, which a snapshot or a compacted topic lacks")
 		}
 	}
 	if ttl != nil {
-		t.Volatile = append(t.Volatile, "has a time to live, so expired keys come back")
+		t.doubt(consent.Clock, "has a time to live, so expired keys come back")
 	}
 	for _, input := range n.Inputs {
 		t.add(input)

@@ -111,6 +111,14 @@ func (v *view) changeOf(t *gstorm.Tuple) (key string, row json.RawMessage, err e
 	return string(keyText), row, err
 }
 
+// Encode implements history.View.
+func (v *view) Encode(task *gstorm.TaskContext, t *gstorm.Tuple) (key string, row []byte, err error) {
+	if v.changed == nil {
+		_ = v.Open(context.Background(), task) // it has no errors
+	}
+	return v.changeOf(t)
+}
+
 // SaveState implements gstorm.Keeper.
 func (v *view) SaveState(put func(key string, value json.RawMessage)) error {
 	for key, row := range v.changed {

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,10 +15,10 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cluster/api"
-	"github.com/gstorm/gstorm/cluster/deploy"
 	"github.com/gstorm/gstorm/cmd/internal/cli/command"
 	"github.com/gstorm/gstorm/cmd/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/service/standing"
+	"github.com/gstorm/gstorm/internal/sys/shellword"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
 	"github.com/gstorm/gstorm/monitor/operations"
 	"github.com/gstorm/gstorm/stream/queries"
@@ -191,16 +190,6 @@ func (g *group) warnOf(done []operations.ChangedQuery) {
 	}
 }
 
-var plainWord = regexp.MustCompile(`^[\w.:/@%+,-]+$`)
-
-// shellWord returns a name as it is typed into a shell.
-func shellWord(name string) string {
-	if plainWord.MatchString(name) {
-		return name
-	}
-	return deploy.Quote(name)
-}
-
 // stillSuspended returns an error about queries that were to run, but were suspended before.
 func stillSuspended(c *cli.Context, topology string, of []operations.ChangedQuery) error {
 	if len(of) == 0 {
@@ -209,16 +198,16 @@ func stillSuspended(c *cli.Context, topology string, of []operations.ChangedQuer
 	var reasons, names []string
 	resume := "gstorm query "
 	if c.IsSet("run") {
-		resume += "--run " + shellWord(c.String("run")) + " "
+		resume += "--run " + shellword.Quote(c.String("run")) + " "
 	}
 	for _, q := range of[:min(len(of), mostShown)] {
-		reasons, names = append(reasons, fmt.Sprintf("%s is suspended: %s", q.Name, q.Reason)), append(names, shellWord(q.Name))
+		reasons, names = append(reasons, fmt.Sprintf("%s is suspended: %s", q.Name, q.Reason)), append(names, shellword.Quote(q.Name))
 	}
 	more := ""
 	if len(of) > mostShown {
-		more = fmt.Sprintf("\nand %d more; %s lists them", len(of)-mostShown, resume+shellWord(topology))
+		more = fmt.Sprintf("\nand %d more; %s lists them", len(of)-mostShown, resume+shellword.Quote(topology))
 	}
-	return fmt.Errorf("%s%s\nto start again: %s resume %s", strings.Join(reasons, "\n"), more, resume+shellWord(topology), strings.Join(names, " "))
+	return fmt.Errorf("%s%s\nto start again: %s resume %s", strings.Join(reasons, "\n"), more, resume+shellword.Quote(topology), strings.Join(names, " "))
 }
 
 func (g *group) listQueries(c *cli.Context, ask *api.Client, topology string) error {

@@ -249,6 +249,12 @@ func runArguments(c *cli.Context, k *source.Packed) (args []string) {
 		text, _ := json.Marshal(edits) // they are strings
 		args = append(args, "--set="+gstorm.StateEdits+"="+string(text))
 	}
+	for _, setting := range []string{gstorm.RebuildSince, gstorm.RebuildAccept} {
+		if value := k.Source.Settings[setting]; value != nil {
+			text, _ := json.Marshal(value) // it has strings
+			args = append(args, "--set="+setting+"="+string(text))
+		}
+	}
 	if id := k.Source.Settings[gstorm.ResnapshotID]; id != nil { // otherwise each start of a pod would be a new request
 		text, _ := json.Marshal(id) // it is a string
 		args = append(args, "--set="+gstorm.ResnapshotID+"="+string(text))

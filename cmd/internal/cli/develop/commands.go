@@ -19,7 +19,7 @@ type group struct {
 func Commands(loader *source.Loader, report func(error)) []*cli.Command {
 	g := &group{loader.Env, loader, report}
 	return []*cli.Command{
-		g.newCommand(), g.runCommand(), g.validateCommand(), g.describeCommand(), g.graphCommand(), g.componentCommand(), g.completeCommand(),
+		g.newCommand(), g.runCommand(), g.validateCommand(), g.verifyCommand(), g.describeCommand(), g.graphCommand(), g.componentCommand(), g.completeCommand(),
 		g.conformCommand(), g.builtinsCommand(), g.libraryCommand(), g.guardCommand(), g.harnessCommand(),
 	}
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/gstorm/gstorm/connectors/builtin"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 )
 
 // Loader loads topologies for commands, and prints their problems.
@@ -58,7 +60,9 @@ func ResnapshotFlag() cli.Flag {
 func StateFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: evolve.Rebuild, Usage: "compute the query, bolt, sink or view `NAME` again from the history of its sources, once; repeatable"},
-		&cli.StringSliceFlag{Name: evolve.RebuildAnyway, Usage: "like --rebuild `NAME`, also if the plan says that the history is incomplete or gives other results now"},
+		&cli.StringSliceFlag{Name: evolve.RebuildAnyway, Usage: "like --rebuild `NAME`, and accept all reasons for which its plan could be refused"},
+		&cli.StringFlag{Name: "since", Usage: "with --rebuild: write and delete only the rows from the date or `TIME` on, also those of closed windows"},
+		&cli.StringSliceFlag{Name: "accept", Usage: "start although the plan names `REASON`, such as gaps, lookups or clock; repeatable"},
 		&cli.StringSliceFlag{Name: "rename-state", Usage: "give the stored state of a component, or COMPONENT/STATE, to another one: `OLD=NEW`, repeatable"},
 		&cli.StringSliceFlag{Name: "reset-state", Usage: "start the stored state `NAME` empty, once: COMPONENT or COMPONENT/STATE, repeatable"},
 		&cli.StringSliceFlag{Name: "drop-state", Usage: "delete the stored state `NAME`, which the topology no longer uses; repeatable"},
@@ -79,12 +83,41 @@ func stateEdits(c *cli.Context, file string) (edits []any, err error) {
 				return nil, command.Usagef(c, "%v", err)
 			}
 			if stamp == "" && (verb == evolve.Rebuild || verb == evolve.RebuildAnyway) {
-				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t/%x", revisionOf(file), c.Bool("write"), c.StringSlice("reset-state")))
+				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t/%x", revisionOf(file), c.Bool("write"), c.StringSlice("reset-state"))+choicesText(c))
 			}
 			edits = append(edits, edit)
 		}
 	}
 	return edits, nil
+}
+
+// choicesText returns what the flags --since and --accept add to the revision of a rebuild, so that it is applied again with others.
+func choicesText(c *cli.Context) string {
+	if !c.IsSet("since") && !c.IsSet("accept") {
+		return ""
+	}
+	return fmt.Sprintf("/%x/%x", c.String("since"), c.StringSlice("accept"))
+}
+
+// setChoices adds the flags --since and --accept to some settings.
+func setChoices(c *cli.Context, settings gstorm.Config) error {
+	if since := c.String("since"); since != "" {
+		if _, err := (timerange.Column{}).Since(since); err != nil {
+			return command.Usagef(c, "%v", err)
+		}
+		if c.Command.Name != "verify" && !c.IsSet(evolve.Rebuild) && !c.IsSet(evolve.RebuildAnyway) {
+			return command.Usagef(c, "--since needs --rebuild")
+		}
+		settings[gstorm.RebuildSince] = since
+	}
+	accepted, err := consent.Parse(c.StringSlice("accept"))
+	if err != nil {
+		return command.Usagef(c, "%v", err)
+	}
+	if accepted != nil {
+		settings[gstorm.RebuildAccept] = []any{accepted.String()}
+	}
+	return nil
 }
 
 // environmentName matches the valid names of environments.
@@ -143,6 +176,9 @@ func (ld *Loader) Flagged(c *cli.Context, file string) (launch.Selection, error)
 		return launch.Selection{}, err
 	} else if edits != nil {
 		s.Settings[gstorm.StateEdits] = edits
+	}
+	if err := setChoices(c, s.Settings); err != nil {
+		return launch.Selection{}, err
 	}
 	for flag, setting := range map[string]string{"spout": gstorm.Spouts, "first": gstorm.First} {
 		spouts := map[string]any{}

@@ -1,0 +1,87 @@
+package rebuild
+
+import (
+	"encoding/json"
+	"log/slog"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/timerange"
+	"github.com/gstorm/gstorm/internal/value/packed"
+)
+
+// This file has what a gate does for plan.Exit.Range.
+
+// earliestKey is the key under which a gate stores gate.earliest.
+const earliestKey = `["earliest"]`
+
+// timeOf returns the time of a result. One without a time is before all others, so a range never has it.
+func (g *gate) timeOf(t *gstorm.Tuple) int64 {
+	value, _ := t.Value(g.exit.Range.Field) // without the field it has no time
+	if at, ok := timerange.TimeOf(packed.Portable(value)); ok {
+		return at
+	}
+	return timerange.Beginning
+}
+
+// noteTime reports whether a result of the history may be in the range.
+func (g *gate) noteTime(t *gstorm.Tuple) bool {
+	if g.exit.Range == nil {
+		return true
+	}
+	at := g.timeOf(t)
+	if at != timerange.Beginning && at < g.earliest {
+		g.earliest, g.isEarliestStored = at, false
+	}
+	return at >= g.exit.Range.From
+}
+
+// writesFrom returns the time of the first rows that the sink gets. It is final after the replay.
+func (g *gate) writesFrom() int64 {
+	if g.exit.Range == nil {
+		return timerange.Beginning
+	}
+	return g.exit.Range.WritesFrom(g.earliest)
+}
+
+// deletesFrom is writesFrom for the rows that the sink loses; timerange.None: it loses none.
+func (g *gate) deletesFrom() int64 {
+	if g.exit.Range == nil {
+		return timerange.Beginning
+	}
+	return g.exit.Range.DeletesFrom(g.earliest)
+}
+
+// skipsEarliest reports whether the rows with the earliest time are in the range, and are not written.
+func (g *gate) skipsEarliest() bool { return g.exit.Range != nil && g.writesFrom() > g.exit.Range.From }
+
+// isSkipped reports whether a kept result is one of these rows.
+func (g *gate) isSkipped(record []byte) bool {
+	if !g.skipsEarliest() {
+		return false
+	}
+	t, _, _, err := readRecord(slices.Clone(record))
+	t.Source = g.source
+	return err == nil && g.timeOf(&t) < g.writesFrom()
+}
+
+// isKeyFrom reports whether the row of a view with some key is not before a time.
+func (g *gate) isKeyFrom(key string, from int64) bool {
+	if from == timerange.Beginning {
+		return true
+	}
+	var values []any
+	place := slices.Index(g.exit.Key, g.exit.Range.Field)
+	if json.Unmarshal([]byte(key), &values) != nil || place < 0 || place >= len(values) {
+		return false
+	}
+	at, ok := timerange.TimeOf(values[place])
+	return ok && at >= from
+}
+
+func (g *gate) warnOfEarliest() {
+	if g.skipsEarliest() {
+		g.Env.Log.Warn("the history has no row before the range, so its earliest rows may lack input that is gone, and stay as they are: if they are complete, rebuild again with --accept gaps",
+			slog.String("component", g.sink.ID), slog.String(g.exit.Range.Field, g.exit.Range.Bound(g.earliest).Value))
+	}
+}

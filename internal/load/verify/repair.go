@@ -1,0 +1,141 @@
+package verify
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/tables"
+	"github.com/gstorm/gstorm/internal/value/trait"
+)
+
+// planRepair sets Report.Repair, and adds to each output that differs what the user has to know before.
+func (v *verification) planRepair() {
+	var rebuilt []*Output
+	for _, output := range v.report.Outputs {
+		if !output.Differs() {
+			continue
+		}
+		output.Notes = append(output.Notes, output.caveats...)
+		v.report.IsRunning = v.report.IsRunning || output.isRunning
+		sink := v.version.Component(output.id)
+		from := v.version.Component(sink.Inputs[0].From)
+		_, isKeyed := tables.SinkKey(&sink.Component)
+		isCopy := sink.Implementation.Options["changes"] == true && v.isCopyOfCaptured(from)
+		switch {
+		case isCopy:
+			v.resnapshot(output)
+			continue
+		case from.Kind == gstorm.SpoutKind:
+			v.addRepair("--reset-state", from.ID)
+			output.Notes = append(output.Notes, "the repair emits all rows again for all consumers of the spout, and deletes no extra row")
+		default:
+			rebuilt = append(rebuilt, output)
+		}
+		if !isKeyed {
+			output.Notes = append(output.Notes, "the sink has no key, so empty its table before the repair, which appends all rows")
+		}
+	}
+	if rebuilt != nil {
+		v.rebuild(rebuilt)
+	}
+	isContinuous := v.report.IsRunning || slices.ContainsFunc(v.version.Components, func(c plan.Component) bool {
+		return c.Kind == gstorm.SpoutKind && c.Config[gstorm.Positions] != true
+	})
+	if v.report.Repair != nil && !isContinuous && !v.hasEndedInput() {
+		v.report.Repair = append(v.report.Repair, "--catch-up")
+	}
+}
+
+// hasEndedInput reports whether the last run has closed its windows, as one with --catch-up does not.
+func (v *verification) hasEndedInput() bool {
+	return slices.Contains(slices.Collect(maps.Values(v.plan.Rebuild().Watermarks)), plan.EndOfInput)
+}
+
+// isCopyOfCaptured reports whether the tuples of a component are captured changes, which at most a filter has selected.
+func (v *verification) isCopyOfCaptured(c *plan.Component) bool {
+	for c.Kind == gstorm.BoltKind && c.Implementation.Name == "filter" {
+		c = v.version.Component(c.Inputs[0].From)
+	}
+	return c.Has(trait.Captures)
+}
+
+func (v *verification) addRepair(flag, operand string) {
+	for i := 1; i < len(v.report.Repair); i++ {
+		if v.report.Repair[i-1] == flag && v.report.Repair[i] == operand {
+			return
+		}
+	}
+	v.report.Repair = append(v.report.Repair, flag, operand)
+}
+
+// resnapshot repairs the tables of a copy that differ. If their names do not tell their sources, it takes all.
+func (v *verification) resnapshot(output *Output) {
+	bare := func(name string) string { return strings.Trim(name[strings.LastIndexByte(name, '.')+1:], "\"`") }
+	sources := v.capturedBefore(output.id)
+	for _, table := range output.Tables {
+		own := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return bare(source) != bare(table.Name) })
+		if len(own) == 0 {
+			own = sources
+		}
+		for _, source := range own {
+			if table.Differs() {
+				v.addRepair("--resnapshot", source)
+			}
+		}
+	}
+}
+
+// rebuild repairs some outputs, with the flags that the plan of their rebuild needs.
+func (v *verification) rebuild(outputs []*Output) {
+	var edits []any
+	for _, output := range outputs {
+		v.addRepair("--rebuild", output.Name)
+		edits = append(edits, evolve.Rebuild+" "+output.Name+" @verify")
+	}
+	p := v.planWith(gstorm.Config{gstorm.StateEdits: edits})
+	isStale := func(row evolve.Row) bool {
+		return row.Plan == evolve.IsContinued && slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })
+	}
+	if slices.ContainsFunc(p.Rows, isStale) {
+		v.report.Repair = append(v.report.Repair, "--write")
+		p = v.planWith(gstorm.Config{gstorm.StateEdits: edits, gstorm.FirstWrites: true})
+	}
+	for _, row := range p.Rows {
+		isOther := !slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })
+		if row.Plan == evolve.IsFilled && isOther {
+			outputs[0].Notes = append(outputs[0].Notes, "the repair also gives all results once more to "+plan.ShortName(row.State))
+		}
+	}
+	if since, _ := v.version.Config[gstorm.RebuildSince].(string); since != "" {
+		v.addRepair("--since", since)
+	}
+	var reasons consent.Set
+	for _, d := range p.Doubts() {
+		if !reasons.Has(d.Reason) {
+			reasons = append(reasons, d.Reason)
+		}
+		if !slices.Contains(outputs[0].Notes, d.Text) {
+			outputs[0].Notes = append(outputs[0].Notes, "the repair accepts that "+d.Text)
+		}
+	}
+	if reasons != nil {
+		v.addRepair("--accept", reasons.String())
+	}
+}
+
+// planWith returns the surveyed plan of a run with further settings; an empty one if they are invalid, which that run reports.
+func (v *verification) planWith(settings gstorm.Config) *evolve.Plan {
+	version := *v.version
+	version.Config = version.Config.Merge(settings)
+	p, err := evolve.Make(&v.inventory, &version)
+	if err != nil {
+		return &evolve.Plan{}
+	}
+	p.Survey(v.connectors, false)
+	return p
+}

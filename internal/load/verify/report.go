@@ -1,0 +1,130 @@
+package verify
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/gstorm/gstorm/internal/model/rowdiff"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+)
+
+// longestValue is how many characters of a value an example shows.
+const longestValue = 60
+
+// Report is the result of Run.
+type Report struct {
+	Checkpoint uint64    `json:"checkpoint"`
+	Outputs    []*Output `json:"outputs"`
+	// Repair has the arguments of gstorm run that correct the differences; nil: there are none.
+	Repair []string `json:"-"`
+	// IsRunning says that the job is known to run, so that it has to be stopped for the repair.
+	IsRunning bool `json:"-"`
+}
+
+// Output is the result for a sink or view.
+type Output struct {
+	Name string `json:"name"`
+	// IsTable says that it keeps a table, so that the job is only verified if it is compared.
+	IsTable bool            `json:"is_table"`
+	Tables  []rowdiff.Table `json:"tables,omitempty"`
+	// From has the field and the first value of the rows that were compared; "": all were.
+	From string `json:"from,omitempty"`
+	// NotCompared is why it has no Tables.
+	NotCompared string   `json:"not_compared,omitempty"`
+	Notes       []string `json:"notes,omitempty"`
+
+	id        string
+	caveats   []string // the notes if it differs
+	snapshots []string // see evolve.Plan.Snapshots
+	isRunning bool
+}
+
+// Differs reports whether one of its tables has a missing, extra or different row.
+func (o *Output) Differs() bool {
+	return slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Differs() })
+}
+
+// IsEqual reports whether the job has a table, and all were compared and found equal.
+func (r *Report) IsEqual() bool {
+	isDoubtful := func(o *Output) bool { return o.Differs() || o.IsTable && o.NotCompared != "" }
+	return slices.ContainsFunc(r.Outputs, func(o *Output) bool { return o.IsTable }) && !slices.ContainsFunc(r.Outputs, isDoubtful)
+}
+
+// Lines returns the report for people, without the repair.
+func (r *Report) Lines() (lines []string) {
+	var equal, differing, skipped int
+	for _, o := range r.Outputs {
+		if o.NotCompared != "" {
+			lines = append(lines, fmt.Sprintf("%s: not compared: %s", o.Name, o.NotCompared))
+		}
+		if o.NotCompared != "" && o.IsTable {
+			skipped++
+		}
+		for _, t := range o.Tables {
+			if lines = append(lines, o.describe(t)...); t.Differs() {
+				differing++
+			} else {
+				equal++
+			}
+		}
+		for _, note := range o.Notes {
+			lines = append(lines, "  note: "+note)
+		}
+	}
+	if equal+differing+skipped == 0 {
+		return append(lines, "the job has no table that verify can compare")
+	}
+	return append(lines, fmt.Sprintf("tables at checkpoint %d: %d equal, %d different, %d not compared", r.Checkpoint, equal, differing, skipped))
+}
+
+func (o *Output) describe(t rowdiff.Table) (lines []string) {
+	head := o.Name
+	if len(o.Tables) > 1 {
+		head += ", table " + t.Name
+	}
+	rows := stats.Quantity(int(t.Rows), "row")
+	if o.From != "" {
+		rows += " from " + o.From + " on"
+	}
+	if t.Differs() {
+		head += fmt.Sprintf(": %d missing, %d extra and %d different, of %s", t.Missing, t.Extra, t.Different, rows)
+	} else {
+		head += ": equal, " + rows
+	}
+	if t.Changed > 0 {
+		head += fmt.Sprintf("; not counting %d that the job has written meanwhile", t.Changed)
+	}
+	lines = []string{head}
+	for _, e := range t.Examples {
+		line := fmt.Sprintf("  %-9s  %s", e.Kind, describeValues(e.Key))
+		switch {
+		case e.Kind == rowdiff.Different:
+			line += fmt.Sprintf(": has %s, and should have %s", describeValues(e.Has), describeValues(e.Want))
+		case len(e.Has)+len(e.Want) > 0:
+			line += ": " + describeValues(e.Has) + describeValues(e.Want)
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func describeValues(values map[string]*string) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		text := "NULL"
+		if value := values[name]; value != nil {
+			text = fmt.Sprintf("%.*s", longestValue, *value)
+			if text != *value {
+				text += "…"
+			}
+			if text == "" || text == "NULL" || strings.ContainsAny(text, " \t\r\n\"") {
+				text = strconv.Quote(text)
+			}
+		}
+		parts = append(parts, name+"="+text)
+	}
+	return strings.Join(parts, " ")
+}

@@ -1,0 +1,177 @@
+// Package verify compares the tables of a job with what its sources give up to the last checkpoint. It writes nothing, and the job may run meanwhile.
+//
+// It runs a rebuild of the tables in a worker of its own, in which all other components are idle and no checkpoint is stored. Where that rebuild
+// would correct a sink, the sink compares its target with the result (history.Comparer).
+//
+// A target is ahead of the checkpoint if the job runs. But a sink writes only what a checkpoint has stored before. So the keys in the outboxes of
+// all checkpoints from the first one until after the target was read include all rows that can have changed, and these do not count (writes.go).
+// Reading the target twice would be simpler, but would mistake a counter that has gone up and down again for one that has not changed.
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/load/survey"
+	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/secrets"
+	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/disk"
+)
+
+// progressEvery is the time between two calls of Options.Progress.
+const progressEvery = 200 * time.Millisecond
+
+// Options configure Run. All must be set, except for Names.
+type Options struct {
+	// State is the directory or the URL of the job's checkpoints.
+	State string
+	// Names are the sinks and views to compare; nil: all.
+	Names []string
+	// Worker has the options of the worker. Run sets its State, its Compare and its SpillDir.
+	Worker launch.Options
+	// Calls is called before the components with the user's code start, if there are some.
+	Calls func(components []*plan.Component)
+	// Progress is called at intervals, by one goroutine.
+	Progress func(stats.Rebuild)
+}
+
+// verification is one call of Run.
+type verification struct {
+	Options
+	loaded     *launch.Loaded
+	version    *plan.Plan
+	connectors survey.Connectors
+	scratch    string // a temporary directory
+
+	values    func(visit func(*state.Change) error) error // of the checkpoint
+	inventory evolve.Inventory
+	plan      *evolve.Plan
+	writes    *writes
+	report    Report
+}
+
+// Run compares the tables of a topology, which was loaded with whole queries. A table that can't be compared is a part of the report, and no error.
+func Run(ctx context.Context, l *launch.Loaded, o Options) (_ *Report, err error) {
+	v := &verification{Options: o, loaded: l}
+	if v.version, err = plan.Build(l.Topology, "", nil); err != nil {
+		return nil, err
+	}
+	opened, err := secrets.Open(ctx, secrets.Options{Plan: v.version, Logger: slog.New(slog.DiscardHandler), Source: o.Worker.Secrets, Missing: o.Worker.MissingSecret})
+	if err != nil {
+		return nil, &launch.InvalidError{Cause: err}
+	}
+	v.connectors = l.Connectors(ctx, v.version, opened)
+	if v.scratch, err = os.MkdirTemp("", "gstorm-verify-"); err == nil {
+		err = bucket.WithDirectory(ctx, o.State, func(dir string) error { return v.ofDirectory(ctx, dir) })
+	}
+	return &v.report, errors.Join(opened.Error(err), opened.Close(), os.RemoveAll(v.scratch))
+}
+
+func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) {
+	if !disk.Has(dir) {
+		return &launch.InvalidError{Cause: fmt.Errorf("--state: there is no checkpoint in %s", v.State)}
+	}
+	if v.writes, err = newWrites(dir, v.scratch); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, v.writes.close()) }()
+	return disk.View(dir, func(topology string, number uint64, values func(func(*state.Change) error) error) error {
+		if topology != "" && topology != v.version.Topology {
+			return &launch.InvalidError{Cause: &disk.TopologyError{Dir: v.State, Has: topology, Wanted: v.version.Topology}}
+		}
+		v.report.Checkpoint, v.values = number, values
+		v.writes.follow(number, v.watches)
+		err := values(func(c *state.Change) error { return errors.Join(v.inventory.Add(c), v.writes.addStored(c)) })
+		if err == nil {
+			err = v.chooseOutputs()
+		}
+		if err == nil && v.plan != nil {
+			err = v.recompute(ctx)
+		}
+		if err == nil {
+			v.planRepair()
+		}
+		return err
+	})
+}
+
+// recompute runs the plan's rebuild, which compares the outputs.
+func (v *verification) recompute(ctx context.Context) error {
+	var called []*plan.Component
+	for _, id := range v.plan.Calls() {
+		called = append(called, v.version.Component(id))
+	}
+	if called != nil {
+		v.Calls(called)
+	}
+	o := v.Worker
+	o.SpillDir, o.Compare, o.State = v.scratch, v.compare, v.openState
+	worker, err := launch.New(ctx, v.loaded, v.version.WithRebuild(v.plan.Rebuild()), o)
+	if err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() { v.showProgress(ctx, worker) })
+	err = worker.Run(ctx)
+	isInterrupted := ctx.Err() != nil
+	stop()
+	watching.Wait()
+	if closing := worker.Secrets.Close(); errors.Is(err, history.ErrCompared) {
+		return closing
+	}
+	if isInterrupted {
+		return errors.New("interrupted before the tables were compared")
+	}
+	for _, output := range v.report.Outputs {
+		if output.Tables == nil && output.NotCompared == "" {
+			output.NotCompared = fmt.Sprint("its result can't be computed: ", worker.Secrets.Error(err))
+		}
+	}
+	return nil
+}
+
+func (v *verification) showProgress(ctx context.Context, worker *launch.Worker) {
+	tick := time.NewTicker(progressEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		snapshot := worker.Snapshot()
+		for _, progress := range snapshot.RebuildProgress() {
+			v.Progress(progress)
+		}
+	}
+}
+
+// compare is launch.Options.Compare.
+func (v *verification) compare(ctx context.Context, id string, result history.Result) {
+	output := v.report.Outputs[slices.IndexFunc(v.report.Outputs, func(o *Output) bool { return o.id == id })]
+	if result.From != nil {
+		output.From = result.From.Field + " " + result.From.Value
+	}
+	var err error
+	if view, isView := result.Sink.(history.View); isView {
+		err = v.compareView(ctx, output, view, result)
+	} else {
+		output.Tables, err = result.Sink.(history.Comparer).Compare(ctx, result, v.capturedBefore(id), v.writtenTo(ctx, output))
+	}
+	if err != nil {
+		output.Tables, output.NotCompared = nil, v.connectors.Secrets.Error(err).Error()
+	}
+}

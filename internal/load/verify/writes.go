@@ -1,0 +1,283 @@
+package verify
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/internal/value/trait"
+	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/disk"
+)
+
+const (
+	// pollEvery is the time between two looks for new checkpoints.
+	pollEvery = 20 * time.Millisecond
+	// settling is how long a job gets to write the results of what it had read at the checkpoint. One without a checkpoint for so long is idle.
+	settling = 3 * time.Second
+	// lagPatience is how long a job that takes checkpoints gets to reach the snapshot of a database.
+	lagPatience = 2 * time.Minute
+)
+
+// writes follows what the job's sinks and views get from its checkpoint on. Any goroutine may use it.
+type writes struct {
+	follower *disk.Follower
+	stop     chan struct{}
+	polling  sync.WaitGroup
+
+	mu       sync.Mutex // guards all below
+	first    uint64     // the number of the checkpoint
+	latestAt time.Time  // when a later one was last found; zero: none was
+	outboxes *os.File   // has each value of an outbox after its component and its length, which end with a NUL
+	size     int64
+	pending  map[string]bool                       // the sinks with unwritten tuples at the first checkpoint
+	values   map[string]map[string]json.RawMessage // by component and key; see follow
+	watches  func(component string) (keys, values bool)
+	err      error
+}
+
+// newWrites is called before the checkpoint is read.
+func newWrites(dir, scratch string) (_ *writes, err error) {
+	w := &writes{stop: make(chan struct{}), pending: map[string]bool{}, values: map[string]map[string]json.RawMessage{}}
+	if w.outboxes, err = os.CreateTemp(scratch, "outboxes"); err != nil {
+		return nil, err
+	}
+	if w.follower, err = disk.Follow(dir); err != nil {
+		return nil, errors.Join(err, w.outboxes.Close())
+	}
+	return w, nil
+}
+
+// follow reads the checkpoints after one until close. watches says of which components it notes the changed keys, or also their values.
+func (w *writes) follow(first uint64, watches func(component string) (keys, values bool)) {
+	w.first, w.watches = first, watches
+	w.polling.Go(func() {
+		tick := time.NewTicker(pollEvery)
+		defer tick.Stop()
+		for {
+			select {
+			case <-w.stop:
+				return
+			case <-tick.C:
+				w.poll()
+			}
+		}
+	})
+}
+
+func (w *writes) poll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.err != nil {
+		return
+	}
+	w.err = w.follower.Read(func(number uint64, c *state.Change) error {
+		if number <= w.first {
+			return nil
+		}
+		w.latestAt = time.Now()
+		if keys, values := w.watches(c.Component); keys && c.State == "" && !strings.HasPrefix(c.Key, history.RowKeyPrefix) {
+			if w.values[c.Component] == nil {
+				w.values[strings.Clone(c.Component)] = map[string]json.RawMessage{}
+			}
+			if w.values[c.Component][c.Key] = nil; values {
+				w.values[c.Component][c.Key] = slices.Clone(c.Value)
+			}
+		}
+		return w.spool(c)
+	})
+}
+
+// addStored takes a value of the first checkpoint.
+func (w *writes) addStored(c *state.Change) error {
+	if c.State != state.Outbox {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var waiting struct{ Tuples int }
+	if json.Unmarshal(c.Value, &waiting) == nil && waiting.Tuples > 0 {
+		w.pending[strings.Clone(c.Component)] = true
+	}
+	return w.spool(c)
+}
+
+func (w *writes) spool(c *state.Change) error {
+	if c.State != state.Outbox || c.Value == nil {
+		return nil
+	}
+	n, err := fmt.Fprintf(w.outboxes, "%s\x00%d\x00%s", c.Component, len(c.Value), c.Value)
+	w.size += int64(n)
+	return err
+}
+
+// await waits until the job has written what it had read at the first checkpoint, and until hasRead holds. It reports whether the job has taken
+// a checkpoint since the first, and what hasRead has returned last.
+func (w *writes) await(ctx context.Context, hasRead func() bool) (isRunning, isCurrent bool, _ error) {
+	for begun := time.Now(); ; {
+		w.poll()
+		w.mu.Lock()
+		latestAt, err := w.latestAt, w.err
+		w.mu.Unlock()
+		isCurrent = hasRead()
+		waited, isIdle := time.Since(begun), time.Since(latestAt) > 2*settling
+		if err != nil || waited >= settling && (isCurrent || isIdle) || waited >= lagPatience {
+			return !latestAt.IsZero(), isCurrent, err
+		}
+		select {
+		case <-ctx.Done():
+			return false, false, ctx.Err()
+		case <-time.After(pollEvery):
+		}
+	}
+}
+
+// changed returns the values of a watched component that later checkpoints have changed.
+func (w *writes) changed(component string) map[string]json.RawMessage {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.values[component])
+}
+
+// tuples yields those that the outbox of a sink has had so far.
+func (w *writes) tuples(sink string) iter.Seq2[*gstorm.Tuple, error] {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	from := bufio.NewReader(io.NewSectionReader(w.outboxes, 0, w.size))
+	return func(yield func(*gstorm.Tuple, error) bool) {
+		for {
+			tuples, err := readOutbox(from, sink)
+			if err != nil && !errors.Is(err, io.EOF) {
+				yield(nil, err)
+			}
+			if err != nil || slices.ContainsFunc(tuples, func(t *gstorm.Tuple) bool { return !yield(t, nil) }) {
+				return
+			}
+		}
+	}
+}
+
+// readOutbox reads the next value that spool has written. It returns its tuples if it is of a sink.
+func readOutbox(from *bufio.Reader, sink string) ([]*gstorm.Tuple, error) {
+	component, err := from.ReadString(0)
+	if err != nil {
+		return nil, err
+	}
+	var length int
+	if _, err := fmt.Fscanf(from, "%d\x00", &length); err != nil {
+		return nil, err
+	}
+	if component != sink+"\x00" {
+		_, err := from.Discard(length)
+		return nil, err
+	}
+	value := make([]byte, length)
+	if _, err := io.ReadFull(from, value); err != nil {
+		return nil, err
+	}
+	return host.OutboxTuples(value)
+}
+
+func (w *writes) close() error {
+	close(w.stop)
+	w.polling.Wait()
+	return errors.Join(w.follower.Close(), w.outboxes.Close())
+}
+
+// awaitWrites is called when an output has differences, after its target was read. It reports whether the job runs, so that some may be its writes.
+func (v *verification) awaitWrites(ctx context.Context, output *Output) (isRunning bool, err error) {
+	if bucket.IsURL(v.State) {
+		return false, v.checkBucket(ctx)
+	}
+	hasRead, err := v.snapshotsOf(output)
+	if err != nil {
+		return false, err
+	}
+	isRunning, isCurrent, err := v.writes.await(ctx, hasRead)
+	if err != nil {
+		return false, fmt.Errorf("it differs, but the job may have written these rows meanwhile: %w", err)
+	}
+	if !isCurrent {
+		output.caveats = append(output.caveats, "the source may have changes that the job has not read yet: let the job catch up, and verify again")
+	}
+	if !isRunning && v.writes.pending[v.plan.FormerID(output.id)] {
+		output.caveats = append(output.caveats, "the checkpoint has rows that the sink may not have written yet: run the job, and verify again")
+	}
+	output.isRunning = isRunning
+	return isRunning, nil
+}
+
+// snapshotsOf returns a function that reports whether the job has read all that the snapshots before an output have seen.
+func (v *verification) snapshotsOf(output *Output) (hasRead func() bool, _ error) {
+	var checks []func() bool
+	for _, spout := range output.snapshots {
+		past := v.plan.Rebuild().Replays[spout].Range
+		extent, err := v.connectors.Extent(spout, past)
+		if err != nil {
+			return nil, err
+		}
+		checks = append(checks, func() bool {
+			offsets := v.writes.changed(v.plan.FormerID(spout))
+			if extent.HasRead == nil { // a table that is loaded again
+				return false
+			}
+			if len(offsets) == 0 {
+				offsets = past.Cut
+			}
+			return extent.HasRead(offsets)
+		})
+	}
+	return func() bool { return !slices.ContainsFunc(checks, func(check func() bool) bool { return !check() }) }, nil
+}
+
+// checkBucket returns an error if the job has stored a checkpoint in its bucket meanwhile. Only those of a directory can be followed.
+func (v *verification) checkBucket(ctx context.Context) error {
+	return bucket.WithDirectory(ctx, v.State, func(dir string) error {
+		return disk.View(dir, func(_ string, number uint64, _ func(func(*state.Change) error) error) error {
+			if number != v.report.Checkpoint {
+				return errors.New("it differs, but the job may have written these rows meanwhile: with the state in a bucket, stop the job first")
+			}
+			return nil
+		})
+	})
+}
+
+// writtenTo returns the argument written of history.Comparer.
+func (v *verification) writtenTo(ctx context.Context, output *Output) func() iter.Seq2[*gstorm.Tuple, error] {
+	return func() iter.Seq2[*gstorm.Tuple, error] {
+		isRunning, err := v.awaitWrites(ctx, output)
+		if isRunning {
+			return v.writes.tuples(cmp.Or(v.plan.FormerID(output.id), output.id))
+		}
+		return func(yield func(*gstorm.Tuple, error) bool) {
+			if err != nil {
+				yield(nil, err)
+			}
+		}
+	}
+}
+
+// watches is the argument of writes.follow. It takes the stored IDs for those of the version, because a job that runs has the file's components.
+func (v *verification) watches(component string) (keys, values bool) {
+	c := v.version.Component(component)
+	if c == nil {
+		return false, false
+	}
+	isCaptured := c.Has(trait.Captures)
+	return isCaptured || isOutput(c), isCaptured
+}

@@ -1,0 +1,42 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"iter"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/rowdiff"
+)
+
+// Result is what a rebuild that compares has computed for a sink or view.
+type Result struct {
+	// Sink is an instance that is never opened, and Task is for its methods.
+	Sink gstorm.Bolt
+	Task *gstorm.TaskContext
+	// Rows are the tuples that Pruner.Prune would get.
+	Rows iter.Seq2[*gstorm.Tuple, error]
+	// From is the first value of the rows that are compared; nil: all are.
+	From *Bound
+	// Stored returns the row that a view has under a key, as JSON; nil: it has none.
+	Stored func(key string) []byte
+	// Others yields the stored rows of a view whose keys none of Rows has.
+	Others iter.Seq2[string, []byte]
+}
+
+// Comparer is a built-in sink that can compare its target with a result.
+type Comparer interface {
+	// Compare returns the differences of each table of the target, and leaves it as it is. sources has the names of the captured tables that
+	// the sink copies. If a row differs, Compare calls written once it has read the target. That returns the tuples which the sink has got
+	// since the result's checkpoint.
+	Compare(ctx context.Context, r Result, sources []string, written func() iter.Seq2[*gstorm.Tuple, error]) ([]rowdiff.Table, error)
+}
+
+// View is the built-in bolt of a view.
+type View interface {
+	// Encode returns the key and the row of a tuple as checkpoints have them. row is nil for a delete.
+	Encode(task *gstorm.TaskContext, t *gstorm.Tuple) (key string, row []byte, err error)
+}
+
+// ErrCompared ends a run whose rebuild has compared all its results.
+var ErrCompared = errors.New("the results are compared")

@@ -1,0 +1,211 @@
+// Package rowdiff counts how the rows of a table differ from those that it should have. It is pure.
+package rowdiff
+
+import (
+	"cmp"
+	"hash/maphash"
+	"maps"
+	"math"
+	"math/big"
+	"slices"
+	"strconv"
+)
+
+const (
+	// mostExamples is how many differences a Set keeps whole. Exclude may remove most of them.
+	mostExamples = 1000
+	// shownExamples is how many examples of each kind a Table has.
+	shownExamples = 3
+	// tolerance is by which share two floats may differ, because the last digits of a sum depend on the order of its rows.
+	tolerance = 1e-9
+)
+
+// Kind is how a row differs.
+type Kind string
+
+// The kinds.
+const (
+	Missing   Kind = "missing"   // the table lacks it
+	Extra     Kind = "extra"     // only the table has it
+	Different Kind = "different" // the table has other values under its key
+)
+
+// Row has the values of a row as texts; nil is null.
+type Row []*string
+
+// Form says how the texts of a column are compared.
+type Form int
+
+// The forms.
+const (
+	Text  Form = iota
+	Exact      // numbers, in which 1.5 equals 1.50
+	Float      // numbers within the tolerance
+)
+
+// Column is a column that is compared.
+type Column struct {
+	Name  string
+	Form  Form
+	IsKey bool
+}
+
+// Example is one row that differs. It has its key, and the other columns that differ.
+type Example struct {
+	Kind Kind               `json:"kind"`
+	Key  map[string]*string `json:"key"`
+	Has  map[string]*string `json:"has,omitempty"`
+	Want map[string]*string `json:"want,omitempty"`
+}
+
+// Table is the result for one table.
+type Table struct {
+	Name string `json:"name"`
+	// Rows is how many it should have.
+	Rows      int64 `json:"rows"`
+	Missing   int64 `json:"missing"`
+	Extra     int64 `json:"extra"`
+	Different int64 `json:"different"`
+	// Changed is how many others differ, but were written during the comparison.
+	Changed  int64     `json:"changed"`
+	Examples []Example `json:"examples,omitempty"`
+}
+
+// Differs reports whether a row is missing, extra or different.
+func (t *Table) Differs() bool { return t.Missing+t.Extra+t.Different > 0 }
+
+// Set has the differences of one table. It needs about 50 bytes for each.
+type Set struct {
+	// Rows is Table.Rows.
+	Rows int64
+
+	name     string
+	columns  []Column
+	seed     maphash.Seed
+	found    map[uint64]counts // by the hash of the key
+	examples map[uint64]Example
+	shown    map[Kind]int
+	changed  int64
+}
+
+type counts struct{ missing, extra, different int32 }
+
+// NewSet returns the set of a table. If none of its columns is of the key, all are.
+func NewSet(name string, columns []Column) *Set {
+	s := &Set{name: name, columns: slices.Clone(columns), seed: maphash.MakeSeed(), found: map[uint64]counts{}, examples: map[uint64]Example{}, shown: map[Kind]int{}}
+	if !slices.ContainsFunc(columns, func(c Column) bool { return c.IsKey }) {
+		for i := range s.columns {
+			s.columns[i].IsKey = true
+		}
+	}
+	return s
+}
+
+// Add takes the row that the table should have under a key, and the one that it has. Either may be nil. It keeps their texts.
+func (s *Set) Add(want, has Row) {
+	row, example := want, Example{Kind: Different}
+	if want == nil {
+		row, example.Kind = has, Extra
+	} else if has == nil {
+		example.Kind = Missing
+	}
+	differs := func(i int) bool { return example.Kind != Different || !s.columns[i].Form.equal(want[i], has[i]) }
+	hasOtherValues := example.Kind != Different
+	for i := range s.columns {
+		hasOtherValues = hasOtherValues || differs(i)
+	}
+	if !hasOtherValues {
+		return
+	}
+	id := s.idOf(row)
+	n := s.found[id]
+	*map[Kind]*int32{Missing: &n.missing, Extra: &n.extra, Different: &n.different}[example.Kind]++
+	if s.found[id] = n; s.shown[example.Kind] >= mostExamples {
+		return
+	}
+	example.Key = s.named(row, func(i int) bool { return s.columns[i].IsKey })
+	isShown := func(i int) bool { return differs(i) && (!s.columns[i].IsKey || example.Kind == Different) }
+	example.Want, example.Has = s.named(want, isShown), s.named(has, isShown)
+	s.shown[example.Kind]++
+	s.examples[id] = example
+}
+
+func (s *Set) named(row Row, isShown func(column int) bool) map[string]*string {
+	values := map[string]*string{}
+	for i := range row {
+		if isShown(i) {
+			values[s.columns[i].Name] = row[i]
+		}
+	}
+	return values
+}
+
+func (s *Set) idOf(row Row) uint64 {
+	var h maphash.Hash
+	h.SetSeed(s.seed)
+	for i, c := range s.columns {
+		if c.IsKey && row[i] != nil {
+			maphash.WriteComparable(&h, *row[i])
+		}
+		maphash.WriteComparable(&h, c.IsKey && row[i] == nil)
+	}
+	return h.Sum64()
+}
+
+// IsEmpty reports whether no row differs.
+func (s *Set) IsEmpty() bool { return len(s.found) == 0 }
+
+// Exclude says that the job has written the key of a row during the comparison. Only the columns of the key are read.
+func (s *Set) Exclude(row Row) {
+	id := s.idOf(row)
+	if _, differs := s.found[id]; differs {
+		s.changed++
+		delete(s.found, id)
+		delete(s.examples, id)
+	}
+}
+
+// Table returns the result.
+func (s *Set) Table() Table {
+	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed}
+	for _, n := range s.found {
+		t.Missing, t.Extra, t.Different = t.Missing+int64(n.missing), t.Extra+int64(n.extra), t.Different+int64(n.different)
+	}
+	shown := map[Kind]int{}
+	for _, e := range slices.SortedFunc(maps.Values(s.examples), s.order) {
+		if shown[e.Kind]++; shown[e.Kind] <= shownExamples {
+			t.Examples = append(t.Examples, e)
+		}
+	}
+	return t
+}
+
+// order sorts examples by their kinds and keys. Shorter texts come first, as numbers do.
+func (s *Set) order(a, b Example) int {
+	order := cmp.Compare(b.Kind, a.Kind)
+	for _, c := range s.columns {
+		x, y := *cmp.Or(a.Key[c.Name], new("")), *cmp.Or(b.Key[c.Name], new(""))
+		order = cmp.Or(order, cmp.Compare(len(x), len(y)), cmp.Compare(x, y))
+	}
+	return order
+}
+
+func (f Form) equal(a, b *string) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	if *a == *b || f == Text {
+		return *a == *b
+	}
+	x, errA := strconv.ParseFloat(*a, 64)
+	y, errB := strconv.ParseFloat(*b, 64)
+	switch {
+	case errA != nil || errB != nil:
+		return false
+	case f == Float && (x != math.Trunc(x) || y != math.Trunc(y) || math.Abs(x) > 1<<63):
+		return math.Abs(x-y) <= tolerance*max(1, math.Abs(x), math.Abs(y))
+	}
+	exactA, isA := new(big.Rat).SetString(*a)
+	exactB, isB := new(big.Rat).SetString(*b)
+	return isA && isB && exactA.Cmp(exactB) == 0
+}

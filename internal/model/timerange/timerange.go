@@ -1,0 +1,113 @@
+// Package timerange decides which rows of a table a rebuild writes and deletes, by a time in each row. It is pure.
+//
+// A history with gaps has usually lost its beginning, and nothing in it says how much. So the rows with the earliest time that it gives may be
+// computed from a part of their input, and rows before that time can't be computed at all.
+package timerange
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"regexp"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
+)
+
+// Times are in milliseconds since 1970. A date has that of its beginning in UTC.
+const (
+	// Beginning is before all times.
+	Beginning = math.MinInt64
+	// None is the earliest time of a result without rows.
+	None = math.MaxInt64
+)
+
+// Column is the field that has the time of a row.
+type Column struct {
+	Field  string `json:"field"`
+	IsDate bool   `json:"date,omitempty"`
+	// IsEnd says that it has the end of a window.
+	IsEnd bool `json:"end,omitempty"`
+	// Zone is that of the windows; "": UTC. HasOffset says that the target gets its times in that zone.
+	Zone      string `json:"zone,omitempty"`
+	HasOffset bool   `json:"offset,omitempty"`
+}
+
+// Range is the rows that a rebuild concerns. Checkpoints store it.
+type Range struct {
+	Column
+	// From is the time of the first rows that are written.
+	From int64 `json:"from"`
+	// HasGaps says that only rows after the earliest time are deleted, and none up to GoneUntil.
+	HasGaps   bool  `json:"gaps,omitempty"`
+	GoneUntil int64 `json:"gone_until,omitempty"`
+	// SkipsEarliest says that the rows with the earliest time are not written.
+	SkipsEarliest bool `json:"skips_earliest,omitempty"`
+}
+
+var beginsWithDate = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
+
+// Since returns the range of the flag --since. A time without an offset is in the column's zone.
+func (c Column) Since(text string) (*Range, error) {
+	zone, given := c.Zone, text
+	if c.IsDate { // its days are those of the user's clock
+		zone, text = "", text[:min(len(text), len(time.DateTime))]
+	}
+	format, err := eventtime.NewFormat("", zone)
+	if err != nil {
+		return nil, err
+	}
+	r := &Range{Column: c}
+	if r.From, err = format.Parse(text); err != nil || !beginsWithDate.MatchString(text) {
+		return nil, fmt.Errorf("--since %s: expected a date or a time, such as 2026-03-02 or 2026-03-02T08:00:00+01:00", given)
+	}
+	if c.IsEnd {
+		r.From++
+	}
+	return r, nil
+}
+
+var usualFormat, _ = eventtime.NewFormat("", "") // it has no errors
+
+// TimeOf returns the time of a value of the field; ok is false if it has none.
+func TimeOf(value any) (at int64, ok bool) {
+	at, err := usualFormat.Parse(value)
+	return at, err == nil
+}
+
+// WritesFrom returns the time of the first rows that are written, given the earliest time of all results.
+func (r *Range) WritesFrom(earliest int64) int64 {
+	if r.SkipsEarliest && earliest != None {
+		return max(r.From, earliest+1)
+	}
+	return r.From
+}
+
+// DeletesFrom is WritesFrom for the rows that the result lacks; None: no row is deleted.
+func (r *Range) DeletesFrom(earliest int64) int64 {
+	if !r.HasGaps {
+		return r.From
+	}
+	if earliest == None {
+		return None
+	}
+	return max(r.From, earliest+1, r.GoneUntil+1)
+}
+
+// Bound returns the lowest value of the column that is not before a time. It has whole seconds, because a target may round the others.
+func (c Column) Bound(at int64) *history.Bound {
+	unit, layout, zone := time.Second, time.RFC3339, time.UTC
+	if c.IsDate {
+		unit, layout = 24*time.Hour, time.DateOnly
+	} else if own, err := time.LoadLocation(cmp.Or(c.Zone, "UTC")); c.HasOffset && err == nil {
+		zone = own
+	}
+	first := time.UnixMilli(at).Add(unit - time.Millisecond).Truncate(unit)
+	return &history.Bound{Field: c.Field, Value: first.In(zone).Format(layout)}
+}
+
+// Rows returns a phrase for the rows from a time on.
+func (c Column) Rows(at int64) string {
+	return fmt.Sprintf("the rows whose %s is %s or later", c.Field, c.Bound(at).Value)
+}
