@@ -228,6 +228,8 @@ const (
 	FirstWrites = "gstorm.first.write"
 	// RebuildSince is the date or time from which a rebuild writes and deletes rows.
 	RebuildSince = "gstorm.rebuild.since"
+	// RebuildID has gstorm run apply --rebuild once for each value, also to the same code.
+	RebuildID = "gstorm.rebuild.id"
 	// RebuildAccept lists the reasons for other results that a rebuild is not refused for. See docs/operate/rebuild.md.
 	RebuildAccept = "gstorm.rebuild.accept"
 	// Needs lists the tags that a node of a cluster must have to run a component's tasks.

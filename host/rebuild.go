@@ -1,7 +1,6 @@
 package host
 
 import (
-	"encoding/json"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -75,11 +74,7 @@ func (w *Worker) hide(s *stats.Snapshot) {
 }
 
 // OutboxTuples returns the tuples in a stored value of state.Outbox.
-func OutboxTuples(value json.RawMessage) (tuples []*gstorm.Tuple, err error) {
-	var waiting state.Waiting
-	if err := json.Unmarshal(value, &waiting); err != nil {
-		return nil, err
-	}
+func OutboxTuples(waiting state.Waiting) (tuples []*gstorm.Tuple, err error) {
 	for _, group := range waiting.Groups {
 		list, err := stored.ReadList(group)
 		if err != nil {

@@ -21,7 +21,8 @@ import (
 const fewestEditedLines = 2
 
 // repairAdvice ends a warning about rows that may have been counted wrongly.
-const repairAdvice = "start with --reset-state SPOUT and --rebuild NAME for each query or branch after the spout"
+const repairAdvice = "start with --reset-state SPOUT and --rebuild NAME for each query or branch after the spout. " +
+	"The file that is no longer there counts as a gap: if no other is gone, add --accept gaps,totals,deletes"
 
 // identifyEdited finds the edited versions of known files among unknown entries.
 func (f *followed) identifyEdited(unknown []*entry) error {
@@ -57,7 +58,7 @@ func (f *followed) editedBy(e *entry, candidates []*followedFile) *followedFile 
 		case isMissing && isRotated:
 			isEdited = f.isEditedRotation(e, s)
 		case isMissing:
-			isEdited = !s.Finished && s.Name == e.name && f.resembles(e, s)
+			isEdited = !s.Finished && s.Name == e.name && (f.resembles(e, s) || f.isRewrittenLog(e, s))
 		case !isRotated:
 			isEdited = f.isEditedBesideBackup(e, s)
 		}
@@ -106,6 +107,21 @@ func (f *followed) resembles(e *entry, s *followedFile) bool {
 		return isAboutAsLong || isShortenedUpload || f.beginsLike(e, s)
 	}
 	return isAboutAsLong && f.task.Commits && e.hasEndingOf(read)
+}
+
+// isRewrittenLog reports whether an entry with the name of a log is too long for its next file, although nothing is left of the former one.
+// A log that was still open at the last poll has had no time to get half as many lines.
+func (f *followed) isRewrittenLog(e *entry, s *followedFile) bool {
+	const fewestLines = 10
+	lines := s.place().Line
+	if lines < fewestLines || f.isUpload(e) || f.listing.hasCopyBeside(e, s) {
+		return false
+	}
+	if wasJustOpen := s.tail != nil && !s.wasMissing; !wasJustOpen {
+		return f.hasAsManyLines(e, s) && !slices.ContainsFunc(f.listing.entries, func(other *entry) bool { return !other.taken && other.isCopyOf(e.name) })
+	}
+	read, err := f.placeInEdited(e, followedPlace{place: place{Line: lines / 2}}) // reading the file reports an error
+	return err == nil && read.Line == lines/2
 }
 
 // isEditedRotation reports whether a rotated file is the edited version of one that is missing. Its name decides, if that is where rotation

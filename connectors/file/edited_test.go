@@ -135,6 +135,19 @@ func TestAnEditOfAllLinesIsNoticedBesideItsBackup(t *testing.T) {
 	})
 }
 
+func TestALogThatIsRewrittenInAllLinesIsNotCountedAgain(t *testing.T) {
+	inEachWay(t, "app.log", func(l *life, step func()) {
+		for range 3 {
+			l.append()
+		}
+		step()
+		l.replace("app.log", edited(l.text("app.log"), lineEdits["all lines"]))
+		if step(); l.failed == nil || len(l.got) != len(l.want) {
+			l.Errorf("the error is %v, and %d of %d lines have come", l.failed, len(l.got), len(l.want))
+		}
+	})
+}
+
 func TestLinesThatAreDeletedFromARotatedFileAreNoticed(t *testing.T) {
 	inEachWay(t, "app.log", func(l *life, step func()) {
 		for range 8 {

@@ -105,6 +105,13 @@ func (j *job) start(resnapshot bool) {
 	}()
 }
 
+func (j *job) verify() (report string, err error) {
+	program, err := programtest.Gstorm()
+	must(j.life.t, err)
+	out, err := exec.Command(program, "verify", j.file, "--state", j.file+".state").CombinedOutput()
+	return string(out), err
+}
+
 func (j *job) kill() {
 	_ = j.cmd.Process.Kill() // it may have stopped
 	<-j.ended

@@ -70,6 +70,11 @@ func (l *life) live() {
 		l.repairTarget()
 		l.quietPoint()
 	}
+	for _, j := range l.jobs() {
+		if report, err := j.verify(); err != nil {
+			l.t.Errorf("verify %s: %v\n%s", j.name, err, report)
+		}
+	}
 }
 
 // pause lets the jobs advance, so that events meet them at different points. No result depends on its length.

@@ -425,3 +425,24 @@ func TestAQueryHasOneSlotAndNamesWhatItRoundsOrDrops(t *testing.T) {
 	s.untilLogged("so values are rounded")
 	s.untilLogged("the lookup drops a row")
 }
+
+// A server that shuts down refuses connections, ends the ordinary ones, and waits for its replications.
+func TestAJobEndsItsReplicationWhileItCannotConnect(t *testing.T) {
+	harness.Slow(t, "five seconds")
+	server := startServer(t, postgres)
+	s := newShop(t, server, nil)
+	s.start(true)
+	s.until(s.difference)
+	const replications = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'walsender'"
+	s.until(func() string {
+		return map[bool]string{false: "no replication"}[s.query(s.source, replications)[0] == "1"]
+	})
+	s.exec(server.admin, "ALTER DATABASE source ALLOW_CONNECTIONS false")
+	s.exec(s.source, "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = 'source' AND backend_type = 'client backend' AND pid <> pg_backend_pid()")
+	s.until(func() string {
+		return map[bool]string{false: "a replication"}[s.query(s.source, replications)[0] == "0"]
+	})
+	s.exec(server.admin, "ALTER DATABASE source ALLOW_CONNECTIONS true")
+	s.order()
+	s.until(s.difference)
+}

@@ -153,7 +153,7 @@ func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (
 		if e.rebuilds() && first {
 			made.Warnings = append(made.Warnings, e.flag()+" is ignored, because there is no stored state: each spout starts where its options say")
 		}
-		if e.rebuilds() && !e.stamped && slices.Contains(before.Done, e.key) && made.rebuild == nil {
+		if e.rebuilds() && !e.stamped && slices.Contains(before.Done, e.key) && !made.hasRebuildOf(e.from.component) {
 			made.Warnings = append(made.Warnings, e.flag()+" was applied to this code before, and is ignored: to rebuild once more, first run without it")
 		}
 	}
@@ -171,6 +171,17 @@ func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (
 	made.described = next
 	made.current = bytes.Equal(encode(next), encode(before)) && len(pending) == 0 && made.rebuild == nil // a later phase deletes hidden state
 	return made, nil
+}
+
+// hasRebuildOf reports whether the version begins or resumes the rebuild of a name.
+func (p *Plan) hasRebuildOf(name string) bool {
+	return p.rebuild != nil && slices.Contains(p.rebuild.Names, name)
+}
+
+// IgnoresRebuilds reports whether the last run had the flag of a rebuild, so that the next one ignores the same flag.
+func (inv *Inventory) IgnoresRebuilds() bool {
+	isUnstamped := func(e edit) bool { return !e.stamped }
+	return inv.description != nil && slices.ContainsFunc(rebuildsOf(inv.description.Done), isUnstamped)
 }
 
 // Unchanged reports whether a version has the components that the stored description has, and no edits to apply. Its plan then does not depend

@@ -52,7 +52,8 @@ func (r *rebuilding) skipsHistory(spout string) bool {
 func startsLate(spout *part) bool {
 	start := spout.of.Implementation.Options["start"]
 	replaysWhatItHasRead := spout.of.Has(trait.Files) || spout.of.CapturedTables() != nil && start == "first"
-	return start != nil && start != "first" && start != "beginning" && !replaysWhatItHasRead
+	isOldest := start == nil || slices.Contains([]any{"first", "beginning", "earliest"}, start)
+	return !isOldest && !replaysWhatItHasRead
 }
 
 // hasOffsets reports whether all spouts before a component are built-in ones with offsets.
@@ -109,7 +110,7 @@ func (r *rebuilding) addEntries(id string) {
 		if _, inside := r.branch[e.From]; inside || !r.hasPast(e.From) && (r.branch[id] || r.isTable(e)) {
 			continue
 		}
-		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e), Untimed: !r.hasEventTime(e.From)}
+		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e) || slices.Contains(r.compared, id), Untimed: !r.hasEventTime(e.From)}
 		entry.Table = entry.Replayed && r.upserts(e) && !r.needsCut(e)
 		r.spec.Entries = append(r.spec.Entries, entry)
 		r.checkRelay(e)

@@ -94,6 +94,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	}
 	if missing.clauses != nil {
 		p.guardAgainst(missing)
+		p.doubtTotals()
 	}
 	if p.withoutFills != nil && p.Err() != nil && !p.isUnsurveyed {
 		p.giveUpFills(s, strict)
@@ -138,9 +139,6 @@ func (p *Plan) guardAgainst(missing gaps) {
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
 	for _, r := range p.results {
-		if r.isTotal {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would be replaced by smaller ones", r.output)})
-		}
 		var exit *plan.Exit
 		if i := slices.IndexFunc(p.rebuild.Exits, func(e plan.Exit) bool { return e.To == r.output && e.Upserts }); i >= 0 {
 			exit = &p.rebuild.Exits[i]
@@ -162,6 +160,14 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice})
+}
+
+func (p *Plan) doubtTotals() {
+	for _, r := range p.results {
+		if r.isTotal {
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input", plan.ShortName(r.output))})
+		}
+	}
 }
 
 // guardExit limits the deletes of an exit to the times that the history has.

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -96,6 +97,9 @@ func (v *verification) rebuild(outputs []*Output) {
 	for _, output := range outputs {
 		v.addRepair("--rebuild", output.Name)
 		edits = append(edits, evolve.Rebuild+" "+output.Name+" @verify")
+	}
+	if v.inventory.IgnoresRebuilds() {
+		v.addRepair("--set", fmt.Sprintf("%s=after-%d", gstorm.RebuildID, v.report.Checkpoint))
 	}
 	p := v.planWith(gstorm.Config{gstorm.StateEdits: edits})
 	isStale := func(row evolve.Row) bool {

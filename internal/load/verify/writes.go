@@ -43,17 +43,26 @@ type writes struct {
 	mu       sync.Mutex // guards all below
 	first    uint64     // the number of the checkpoint
 	latestAt time.Time  // when a later one was last found; zero: none was
-	outboxes *os.File   // has each value of an outbox after its component and its length, which end with a NUL
+	outboxes *os.File   // has each value of an outbox after its component, its key and its length, which end with a NUL
 	size     int64
-	pending  map[string]bool                       // the sinks with unwritten tuples at the first checkpoint
+	pending  map[outbox]*backlog                   // of the first checkpoint
 	values   map[string]map[string]json.RawMessage // by component and key; see follow
 	watches  func(component string) (keys, values bool)
 	err      error
 }
 
+// outbox identifies a value of state.Outbox.
+type outbox struct{ sink, key string }
+
+// backlog is the groups of tuples that an outbox had at the first checkpoint.
+type backlog struct {
+	next      uint64 // the number of the first group after them
+	isWritten bool
+}
+
 // newWrites is called before the checkpoint is read.
 func newWrites(dir, scratch string) (_ *writes, err error) {
-	w := &writes{stop: make(chan struct{}), pending: map[string]bool{}, values: map[string]map[string]json.RawMessage{}}
+	w := &writes{stop: make(chan struct{}), pending: map[outbox]*backlog{}, values: map[string]map[string]json.RawMessage{}}
 	if w.outboxes, err = os.CreateTemp(scratch, "outboxes"); err != nil {
 		return nil, err
 	}
@@ -99,8 +108,41 @@ func (w *writes) poll() {
 				w.values[c.Component][c.Key] = slices.Clone(c.Value)
 			}
 		}
+		if b := w.pending[outbox{c.Component, c.Key}]; b != nil && !b.isWritten && c.State == state.Outbox {
+			var now state.Waiting
+			b.isWritten = c.Value == nil || json.Unmarshal(c.Value, &now) == nil && !now.Open && now.Next-uint64(len(now.Groups)) >= b.next
+		}
 		return w.spool(c)
 	})
+}
+
+// isBehind reports whether a sink has tuples of the first checkpoint that are not known to be written.
+func (w *writes) isBehind(sink string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for at, b := range w.pending {
+		if at.sink == sink && !b.isWritten {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitBacklog gives a sink time to write the tuples of the first checkpoint, and returns the backlogs that it has written. Their rows can be
+// compared, if the target is read afterwards.
+func (w *writes) awaitBacklog(ctx context.Context, sink string) (written map[string]uint64) {
+	for begun := time.Now(); w.isBehind(sink) && time.Since(begun) < settling && ctx.Err() == nil; {
+		<-time.After(pollEvery)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	written = map[string]uint64{}
+	for at, b := range w.pending {
+		if at.sink == sink && b.isWritten {
+			written[at.key] = b.next
+		}
+	}
+	return written
 }
 
 // addStored takes a value of the first checkpoint.
@@ -110,9 +152,9 @@ func (w *writes) addStored(c *state.Change) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var waiting struct{ Tuples int }
+	var waiting state.Waiting
 	if json.Unmarshal(c.Value, &waiting) == nil && waiting.Tuples > 0 {
-		w.pending[strings.Clone(c.Component)] = true
+		w.pending[outbox{strings.Clone(c.Component), c.Key}] = &backlog{next: waiting.Next}
 	}
 	return w.spool(c)
 }
@@ -121,7 +163,7 @@ func (w *writes) spool(c *state.Change) error {
 	if c.State != state.Outbox || c.Value == nil {
 		return nil
 	}
-	n, err := fmt.Fprintf(w.outboxes, "%s\x00%d\x00%s", c.Component, len(c.Value), c.Value)
+	n, err := fmt.Fprintf(w.outboxes, "%s\x00%s\x00%d\x00%s", c.Component, c.Key, len(c.Value), c.Value)
 	w.size += int64(n)
 	return err
 }
@@ -154,14 +196,14 @@ func (w *writes) changed(component string) map[string]json.RawMessage {
 	return maps.Clone(w.values[component])
 }
 
-// tuples yields those that the outbox of a sink has had so far.
-func (w *writes) tuples(sink string) iter.Seq2[*gstorm.Tuple, error] {
+// tuples yields those that the outbox of a sink has had so far, except for the backlogs that awaitBacklog has returned.
+func (w *writes) tuples(sink string, written map[string]uint64) iter.Seq2[*gstorm.Tuple, error] {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	from := bufio.NewReader(io.NewSectionReader(w.outboxes, 0, w.size))
 	return func(yield func(*gstorm.Tuple, error) bool) {
 		for {
-			tuples, err := readOutbox(from, sink)
+			tuples, err := readOutbox(from, sink, written)
 			if err != nil && !errors.Is(err, io.EOF) {
 				yield(nil, err)
 			}
@@ -173,8 +215,12 @@ func (w *writes) tuples(sink string) iter.Seq2[*gstorm.Tuple, error] {
 }
 
 // readOutbox reads the next value that spool has written. It returns its tuples if it is of a sink.
-func readOutbox(from *bufio.Reader, sink string) ([]*gstorm.Tuple, error) {
+func readOutbox(from *bufio.Reader, sink string, written map[string]uint64) ([]*gstorm.Tuple, error) {
 	component, err := from.ReadString(0)
+	if err != nil {
+		return nil, err
+	}
+	key, err := from.ReadString(0)
 	if err != nil {
 		return nil, err
 	}
@@ -190,7 +236,15 @@ func readOutbox(from *bufio.Reader, sink string) ([]*gstorm.Tuple, error) {
 	if _, err := io.ReadFull(from, value); err != nil {
 		return nil, err
 	}
-	return host.OutboxTuples(value)
+	var waiting state.Waiting
+	if err := json.Unmarshal(value, &waiting); err != nil {
+		return nil, err
+	}
+	if next, has := written[strings.TrimSuffix(key, "\x00")]; has && !waiting.Open {
+		later := min(waiting.Next-min(next, waiting.Next), uint64(len(waiting.Groups)))
+		waiting.Groups = waiting.Groups[len(waiting.Groups)-int(later):]
+	}
+	return host.OutboxTuples(waiting)
 }
 
 func (w *writes) close() error {
@@ -215,7 +269,7 @@ func (v *verification) awaitWrites(ctx context.Context, output *Output) (isRunni
 	if !isCurrent {
 		output.caveats = append(output.caveats, "the source may have changes that the job has not read yet: let the job catch up, and verify again")
 	}
-	if !isRunning && v.writes.pending[v.plan.FormerID(output.id)] {
+	if !isRunning && v.writes.isBehind(v.plan.FormerID(output.id)) {
 		output.caveats = append(output.caveats, "the checkpoint has rows that the sink may not have written yet: run the job, and verify again")
 	}
 	output.isRunning = isRunning
@@ -257,12 +311,14 @@ func (v *verification) checkBucket(ctx context.Context) error {
 	})
 }
 
-// writtenTo returns the argument written of history.Comparer.
+// writtenTo returns the argument written of history.Comparer. It is called before the target is read.
 func (v *verification) writtenTo(ctx context.Context, output *Output) func() iter.Seq2[*gstorm.Tuple, error] {
+	sink := cmp.Or(v.plan.FormerID(output.id), output.id)
+	backlogs := v.writes.awaitBacklog(ctx, sink)
 	return func() iter.Seq2[*gstorm.Tuple, error] {
 		isRunning, err := v.awaitWrites(ctx, output)
 		if isRunning {
-			return v.writes.tuples(cmp.Or(v.plan.FormerID(output.id), output.id))
+			return v.writes.tuples(sink, backlogs)
 		}
 		return func(yield func(*gstorm.Tuple, error) bool) {
 			if err != nil {

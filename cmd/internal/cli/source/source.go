@@ -71,7 +71,7 @@ func StateFlags() []cli.Flag {
 
 // stateEdits returns what StateFlags say, as the setting gstorm.StateEdits. A cluster and a Deployment keep the settings with each version, so their edits
 // get a stamp.
-func stateEdits(c *cli.Context, file string) (edits []any, err error) {
+func stateEdits(c *cli.Context, file string, settings gstorm.Config) (edits []any, err error) {
 	stamp := ""
 	if c.Command.Name == "submit" || c.Command.Name == "upgrade" || c.Command.Name == "k8s" {
 		stamp = time.Now().UTC().Format("2006-01-02T15:04:05.000Z")
@@ -83,7 +83,7 @@ func stateEdits(c *cli.Context, file string) (edits []any, err error) {
 				return nil, command.Usagef(c, "%v", err)
 			}
 			if stamp == "" && (verb == evolve.Rebuild || verb == evolve.RebuildAnyway) {
-				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t/%x", revisionOf(file), c.Bool("write"), c.StringSlice("reset-state"))+choicesText(c))
+				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t/%x", revisionOf(file), c.Bool("write"), c.StringSlice("reset-state"))+choicesText(c, settings))
 			}
 			edits = append(edits, edit)
 		}
@@ -91,12 +91,12 @@ func stateEdits(c *cli.Context, file string) (edits []any, err error) {
 	return edits, nil
 }
 
-// choicesText returns what the flags --since and --accept add to the revision of a rebuild, so that it is applied again with others.
-func choicesText(c *cli.Context) string {
-	if !c.IsSet("since") && !c.IsSet("accept") {
+// choicesText returns what --since, --accept and gstorm.RebuildID add to the revision of a rebuild, so that it is applied again with others.
+func choicesText(c *cli.Context, settings gstorm.Config) string {
+	if !c.IsSet("since") && !c.IsSet("accept") && settings[gstorm.RebuildID] == nil {
 		return ""
 	}
-	return fmt.Sprintf("/%x/%x", c.String("since"), c.StringSlice("accept"))
+	return fmt.Sprintf("/%x/%x/%x", c.String("since"), c.StringSlice("accept"), fmt.Sprint(settings[gstorm.RebuildID]))
 }
 
 // setChoices adds the flags --since and --accept to some settings.
@@ -172,7 +172,7 @@ func (ld *Loader) Flagged(c *cli.Context, file string) (launch.Selection, error)
 			s.Settings[gstorm.ResnapshotID] = time.Now().UTC().Format(time.RFC3339Nano)
 		}
 	}
-	if edits, err := stateEdits(c, file); err != nil {
+	if edits, err := stateEdits(c, file, s.Settings); err != nil {
 		return launch.Selection{}, err
 	} else if edits != nil {
 		s.Settings[gstorm.StateEdits] = edits
