@@ -194,8 +194,9 @@ func (r *renaming) resolve() (err error) {
 		}
 	}
 	for _, s := range search.files { // the new ones come last
-		switch was, isKnown := before[s]; {
-		case isKnown:
+		was, isKnown := before[s]
+		switch isReturnedUpload := was.isTombstone() && s.entry != nil && r.found[s.Name] == nil; {
+		case isKnown && !isReturnedUpload:
 			err = r.move(s, was)
 		case s.Offset > 0 && !r.has(s.Name): // it has returned, or was sent again
 			err = s.checksum(s.entry)

@@ -94,7 +94,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	slices.SortStableFunc(lost, func(a, b *pastFile) int { return cmp.Compare(wentAt(b), wentAt(a)) }) // a file replaces the last one of its name
 	for _, p := range lost {
 		if i := slices.IndexFunc(others, func(e *entry) bool { return p.mayBeEditedTo(e, r.limits) }); i >= 0 {
-			others = slices.Delete(others, i, i+1)
+			others, extent.IsEdited = slices.Delete(others, i, i+1), true
 		} else {
 			extent.Removed = append(extent.Removed, p.loss())
 		}

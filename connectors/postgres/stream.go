@@ -16,13 +16,31 @@ import (
 // stream begins to read the log.
 func (c *changes) stream(ctx context.Context) error {
 	c.streams, c.published = true, map[uint32]*published{}
-	return c.explainStream(ctx, c.share.Cursor.Start(ctx))
+	return c.explainStream(ctx, c.inTurn(ctx, c.share.Cursor.Start))
 }
 
 // endStream ends that, for a snapshot.
 func (c *changes) endStream(ctx context.Context) error {
 	c.streams = false
-	return c.share.Cursor.Stop(ctx)
+	return c.inTurn(ctx, c.share.Cursor.Stop)
+}
+
+// turnPatience is how long a spout with an open snapshot waits for the slot that it shares.
+const turnPatience = 10 * time.Second
+
+// inTurn calls a method of the cursor that waits for a sibling which is connecting. That one may wait for a migration, which waits for the
+// locks of the snapshot. The server can't see this deadlock, so an error ends the snapshot.
+func (c *changes) inTurn(ctx context.Context, call func(context.Context) error) error {
+	if c.snapshot == nil || !c.share.IsShared() {
+		return call(ctx)
+	}
+	limited, cancel := context.WithTimeout(ctx, turnPatience)
+	defer cancel()
+	err := call(limited)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return errors.New("the snapshot gives up its locks, because another spout of the job keeps their slot busy")
+	}
+	return err
 }
 
 // noteHandled lets the slot advance to what the spout has handled.
@@ -38,7 +56,7 @@ func (c *changes) noteHandled() {
 func (c *changes) readLog(ctx context.Context) (messages []broker.Message, err error) {
 	cursor := c.share.Cursor
 	c.noteHandled()
-	if err := cursor.Start(ctx); err != nil {
+	if err := c.inTurn(ctx, cursor.Start); err != nil {
 		return nil, c.explainStream(ctx, err)
 	}
 	limited, cancel := context.WithTimeout(ctx, walstream.ConfirmEvery)

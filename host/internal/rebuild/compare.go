@@ -20,6 +20,9 @@ func (g *gate) compare(ctx context.Context) {
 	if from := g.writesFrom(); from != timerange.Beginning {
 		result.From = g.exit.Range.Bound(from)
 	}
+	if g.earliest != timerange.None {
+		result.Earliest, result.Next = g.exit.Range.Bound(g.earliest), g.exit.Range.After(g.earliest)
+	}
 	result.Others = func(yield func(string, []byte) bool) {
 		for key, row := range g.stale.all {
 			if g.rows.get(key) == nil && g.isKeyFrom(key, g.writesFrom()) && !yield(key, row) {

@@ -207,6 +207,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored[len(stored)-1].Was = ""
 			stored[len(stored)-1].Expired = false
 			stored[len(stored)-1].Earlier = ""
+			stored[len(stored)-1].Lacks = ""
 			stored[len(stored)-1].Former = nil
 			if n := find(fresh, o.ID); n != nil {
 				stored[len(stored)-1].Filters = n.Filters

@@ -346,6 +346,7 @@ func Recompute(stored *Inventory, version *plan.Plan, outputs []string) (*Plan, 
 	}
 	r.begin()
 	r.askConsent()
+	r.described.Parts = r.parts
 	r.spec.Names, r.spec.Compares = outputs, true
 	for _, exit := range r.spec.Exits {
 		if _, isCopy := r.spec.Replays[exit.From]; isCopy { // the hidden tasks run with the first bolt of the branch

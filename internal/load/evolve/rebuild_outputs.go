@@ -98,6 +98,8 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	}
 	if found.time != nil && r.since != "" {
 		exit.Range, _ = found.time.Since(r.since) // rebuildSettingsOf has checked it
+	} else if found.time != nil && r.compared != nil {
+		exit.Range = &timerange.Range{Column: *found.time, From: timerange.Beginning}
 	}
 	r.results = append(r.results, found)
 	return found
@@ -114,11 +116,12 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 		}
 		candidates = append(candidates, stream.Fields...)
 	}
-	zone, hasWindows := "", false
+	zone, period, hasWindows := "", timerange.Period{}, false
 	for _, id := range r.upstream(exit.From) {
-		if n := r.part(id); n.Kind == "window" {
+		n := r.part(id)
+		if period = period.Longer(r.traitsOf(id).Period); n.Kind == "window" {
 			zone, _ = n.of.Implementation.Options["zone"].(string)
-			hasWindows = true
+			period, hasWindows = period.Longer(periodOf(n.of.Implementation.Options)), true
 		}
 	}
 	written := names(plainOptions(r.part(exit.To).of.Implementation.Options)["fields"])
@@ -137,7 +140,16 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 	} else if slices.Contains(candidates, end) {
 		field = end
 	}
-	return &timerange.Column{Field: field, IsDate: kindOf(field) == value.DateKind, IsEnd: field == end, Zone: zone, HasOffset: kindOf(field) != value.TimestampKind}
+	return &timerange.Column{Field: field, IsDate: kindOf(field) == value.DateKind, IsEnd: field == end, Zone: zone, HasOffset: kindOf(field) != value.TimestampKind, Period: period}
+}
+
+// periodOf returns what a result of the bolt window covers.
+func periodOf(options gstorm.Config) (p timerange.Period) {
+	p.Calendar, _ = options["calendar"].(string)
+	p.Length, _, _ = options.Seconds("length") // they were validated
+	p.Step, _, _ = options.Seconds("slide")
+	p.Offset, _, _ = options.Seconds("offset")
+	return p
 }
 
 // checkTarget names an output that may or may not have the results of the former version.

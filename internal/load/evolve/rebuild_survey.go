@@ -84,12 +84,18 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		extent := p.surveySource(s, spout, strict)
 		if len(extent.Missing) > 0 {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
-			missing.until = max(missing.until, extent.GoneUntil)
+			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
+		}
+		if n := find(p.described.Parts, spout); n != nil && n.Lacks != "" {
+			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, n.Lacks))
 		}
 	}
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {
 		if extent, _ := s.Extent(spout, p.resetFiles[spout]); len(extent.Removed) > 0 { // the spout reports an error when it reads
 			missing.clauses = append(missing.clauses, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(extent.Removed)))
+			if !p.accepted.Has(consent.Deletes) { // otherwise the files should never have counted
+				find(p.described.Parts, spout).Lacks = "it was reset without some files that it had read"
+			}
 		}
 	}
 	if missing.clauses != nil {
@@ -129,8 +135,9 @@ func describeDeletes(r *timerange.Range) string {
 
 // gaps is what the sources of a rebuild lack.
 type gaps struct {
-	clauses []string
-	until   int64 // see history.Extent.GoneUntil
+	clauses  []string
+	until    int64 // see history.Extent.GoneUntil
+	hasEdits bool  // see history.Extent.IsEdited
 }
 
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
@@ -143,7 +150,13 @@ func (p *Plan) guardAgainst(missing gaps) {
 		if i := slices.IndexFunc(p.rebuild.Exits, func(e plan.Exit) bool { return e.To == r.output && e.Upserts }); i >= 0 {
 			exit = &p.rebuild.Exits[i]
 		}
-		isLimited := exit != nil && exit.Range != nil && exit.Range.From > missing.until
+		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > missing.until && !missing.hasEdits
+		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps {
+			isLimited, canLimit = false, false
+			cause += fmt.Sprintf(". A row of %s covers the time from %s on, which is before --since. If the history has all of it, write --since %[2]s; otherwise restore it, or leave %[1]s out",
+				plan.ShortName(r.output), exit.Range.Bound(exit.Range.Begun).Value)
+			exit.Range.From = max(exit.Range.From, exit.Range.Asked) // a closed one stays whole
+		}
 		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
 		if exit != nil {
 			p.guardExit(exit, r, missing)
@@ -154,6 +167,8 @@ func (p *Plan) guardAgainst(missing gaps) {
 	case isAfterGaps:
 		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part")
 		return
+	case missing.hasEdits:
+		advice = ". A file that was edited is only read again with --reset-state SPOUT"
 	case canLimit && missing.until > 0:
 		advice = ". --since " + first + ", or a later time, leaves the rows before it as they are"
 	case canLimit:
@@ -172,7 +187,7 @@ func (p *Plan) doubtTotals() {
 
 // guardExit limits the deletes of an exit to the times that the history has.
 func (p *Plan) guardExit(exit *plan.Exit, r result, missing gaps) {
-	if exit.Range != nil {
+	if exit.Range != nil && p.since != "" {
 		exit.Range.SkipsEarliest = !p.accepted.Has(consent.Gaps) || p.rebuild.Compares
 	}
 	switch {

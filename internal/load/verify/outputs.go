@@ -93,19 +93,23 @@ func (v *verification) sharesTable(sink *plan.Component) bool {
 	return isNamed && slices.ContainsFunc(v.version.Components, func(c plan.Component) bool { return c.ID != sink.ID && target(&c) == target(sink) })
 }
 
-// judge returns the first doubt about an output that the user has not accepted. Results with today's lookups are compared all the same, because
-// most of these tables only get new rows.
+// judge returns the first doubt about an output that is not accepted.
 func (v *verification) judge(p *evolve.Plan, output *Output) string {
-	reasons, _, _ := v.version.Config.Strings(gstorm.RebuildAccept)
-	accepted, _ := consent.Parse(reasons) // the plan has checked them
 	for _, d := range p.Doubts() {
-		if d.Reason != consent.Lookups && !accepted.Has(d.Reason) {
+		if !v.accepts(d.Reason) {
 			return fmt.Sprintf("%s. %s compares it all the same", d.Text, d.Reason.Flag())
 		}
 		output.caveats = append(output.caveats, d.Text)
 	}
 	output.snapshots = p.Snapshots()
 	return ""
+}
+
+// accepts reports whether the user has accepted a reason. Today's lookups need no consent, because most of these tables only get new rows.
+func (v *verification) accepts(reason consent.Reason) bool {
+	reasons, _, _ := v.version.Config.Strings(gstorm.RebuildAccept)
+	accepted, _ := consent.Parse(reasons) // the plan has checked them
+	return reason == consent.Lookups || accepted.Has(reason)
 }
 
 // planFor returns the surveyed plan that compares some outputs.
@@ -124,7 +128,7 @@ func (v *verification) planFor(outputs []string) (*evolve.Plan, error) {
 // capturedBefore returns the tables that the spouts before a component capture.
 func (v *verification) capturedBefore(id string) (tables []string) {
 	for i := range v.version.Components {
-		if c := &v.version.Components[i]; c.Has(trait.Captures) && v.version.LeadsTo(c.ID, func(to *plan.Component) bool { return to.ID == id }) {
+		if c := &v.version.Components[i]; c.Has(trait.Captures) && v.leadsTo(c.ID, id) {
 			tables = append(tables, c.CapturedTables()...)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/tables"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -31,9 +32,12 @@ func (v *verification) planRepair() {
 		case isCopy:
 			v.resnapshot(output)
 			continue
+		case from.Kind == gstorm.SpoutKind && len(from.Consumers[gstorm.DefaultStream]) > 1:
+			output.Notes = append(output.Notes, "no command repairs it, because other bolts would count the rows of its spout again: put a step before the sink, and rebuild that")
+			continue
 		case from.Kind == gstorm.SpoutKind:
 			v.addRepair("--reset-state", from.ID)
-			output.Notes = append(output.Notes, "the repair emits all rows again for all consumers of the spout, and deletes no extra row")
+			output.Notes = append(output.Notes, "the repair writes all rows again, and deletes no extra row")
 		default:
 			rebuilt = append(rebuilt, output)
 		}
@@ -42,7 +46,7 @@ func (v *verification) planRepair() {
 		}
 	}
 	if rebuilt != nil {
-		v.rebuild(rebuilt)
+		v.rebuild(append(rebuilt, v.withSameCode(rebuilt)...))
 	}
 	isContinuous := v.report.IsRunning || slices.ContainsFunc(v.version.Components, func(c plan.Component) bool {
 		return c.Kind == gstorm.SpoutKind && c.Config[gstorm.Positions] != true
@@ -50,6 +54,20 @@ func (v *verification) planRepair() {
 	if v.report.Repair != nil && !isContinuous && !v.hasEndedInput() {
 		v.report.Repair = append(v.report.Repair, "--catch-up")
 	}
+}
+
+// withSameCode returns the equal outputs whose open windows have results of the user's code that also leads to some outputs that differ.
+func (v *verification) withSameCode(differing []*Output) (others []*Output) {
+	for _, output := range v.report.Outputs {
+		isShared := func(code string) bool {
+			return v.leadsTo(code, output.id) && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
+		}
+		if output.Tables != nil && !output.Differs() && v.hasOpenWindows(output.id) && slices.ContainsFunc(v.plan.Calls(), isShared) {
+			output.Notes = append(output.Notes, "the repair computes them again, because they have results of the same code")
+			others = append(others, output)
+		}
+	}
+	return others
 }
 
 // hasEndedInput reports whether the last run has closed its windows, as one with --catch-up does not.
@@ -101,13 +119,18 @@ func (v *verification) rebuild(outputs []*Output) {
 	if v.inventory.IgnoresRebuilds() {
 		v.addRepair("--set", fmt.Sprintf("%s=after-%d", gstorm.RebuildID, v.report.Checkpoint))
 	}
-	p := v.planWith(gstorm.Config{gstorm.StateEdits: edits})
+	settings := gstorm.Config{gstorm.StateEdits: edits}
+	if since := v.repairSince(outputs); since != "" {
+		settings[gstorm.RebuildSince] = since
+		v.addRepair("--since", since)
+	}
+	p := v.planWith(settings)
 	isStale := func(row evolve.Row) bool {
 		return row.Plan == evolve.IsContinued && slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })
 	}
 	if slices.ContainsFunc(p.Rows, isStale) {
 		v.report.Repair = append(v.report.Repair, "--write")
-		p = v.planWith(gstorm.Config{gstorm.StateEdits: edits, gstorm.FirstWrites: true})
+		p = v.planWith(settings.Merge(gstorm.Config{gstorm.FirstWrites: true}))
 	}
 	for _, row := range p.Rows {
 		isOther := !slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })
@@ -115,11 +138,12 @@ func (v *verification) rebuild(outputs []*Output) {
 			outputs[0].Notes = append(outputs[0].Notes, "the repair also gives all results once more to "+plan.ShortName(row.State))
 		}
 	}
-	if since, _ := v.version.Config[gstorm.RebuildSince].(string); since != "" {
-		v.addRepair("--since", since)
-	}
 	var reasons consent.Set
 	for _, d := range p.Doubts() {
+		if !v.accepts(d.Reason) {
+			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
+			continue
+		}
 		if !reasons.Has(d.Reason) {
 			reasons = append(reasons, d.Reason)
 		}
@@ -130,6 +154,18 @@ func (v *verification) rebuild(outputs []*Output) {
 	if reasons != nil {
 		v.addRepair("--accept", reasons.String())
 	}
+}
+
+// repairSince returns the --since of the repair of some outputs; "": it has none.
+func (v *verification) repairSince(outputs []*Output) string {
+	since, _ := v.version.Config[gstorm.RebuildSince].(string)
+	for _, output := range outputs {
+		given, _ := timerange.TimeOf(since) // without one, it is 0
+		if own, has := timerange.TimeOf(output.reliableFrom); has && own > given {
+			since = output.reliableFrom
+		}
+	}
+	return since
 }
 
 // planWith returns the surveyed plan of a run with further settings; an empty one if they are invalid, which that run reports.

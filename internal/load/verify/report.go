@@ -36,10 +36,11 @@ type Output struct {
 	NotCompared string   `json:"not_compared,omitempty"`
 	Notes       []string `json:"notes,omitempty"`
 
-	id        string
-	caveats   []string // the notes if it differs
-	snapshots []string // see evolve.Plan.Snapshots
-	isRunning bool
+	id           string
+	caveats      []string // the notes if it differs
+	snapshots    []string // see evolve.Plan.Snapshots
+	isRunning    bool
+	reliableFrom string // the first time after the earliest result, if the table has older rows
 }
 
 // Differs reports whether one of its tables has a missing, extra or different row.

@@ -23,7 +23,9 @@ import (
 	"github.com/gstorm/gstorm/internal/load/survey"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/rowdiff"
 	"github.com/gstorm/gstorm/internal/model/secrets"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/state"
@@ -174,4 +176,35 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	if err != nil {
 		output.Tables, output.NotCompared = nil, v.connectors.Secrets.Error(err).Error()
 	}
+	if hasOlderRows(output.Tables, result.Earliest) {
+		output.reliableFrom = result.Next.Value
+		output.Notes = append(output.Notes, fmt.Sprintf("it has rows from before %s %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone",
+			result.Earliest.Field, result.Earliest.Value))
+	}
+	if v.hasOpenWindows(id) && err == nil {
+		output.Notes = append(output.Notes, "windows that are still open are not compared")
+	}
+}
+
+// hasOlderRows reports whether a table has an extra row before the earliest one of its result, which may be nil.
+func hasOlderRows(tables []rowdiff.Table, earliest *history.Bound) bool {
+	return earliest != nil && slices.ContainsFunc(tables, func(t rowdiff.Table) bool {
+		first, _ := timerange.TimeOf(earliest.Value) // it is a time
+		lowest, isTime := timerange.TimeOf(t.LowestExtra[earliest.Field])
+		return t.Extra > 0 && isTime && lowest < first
+	})
+}
+
+// hasOpenWindows reports whether a bolt before an output has results that wait for the watermark.
+func (v *verification) hasOpenWindows(id string) bool {
+	for bolt, watermark := range v.plan.Rebuild().Watermarks {
+		if watermark != plan.EndOfInput && v.leadsTo(bolt, id) {
+			return true
+		}
+	}
+	return false
+}
+
+func (v *verification) leadsTo(from, to string) bool {
+	return v.version.LeadsTo(from, func(c *plan.Component) bool { return c.ID == to })
 }

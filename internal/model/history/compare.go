@@ -18,6 +18,8 @@ type Result struct {
 	Rows iter.Seq2[*gstorm.Tuple, error]
 	// From is the first value of the rows that are compared; nil: all are.
 	From *Bound
+	// Earliest is the lowest value of the time in Rows, and Next the first one after it; nil: the rows have no time, or there are none.
+	Earliest, Next *Bound
 	// Stored returns the row that a view has under a key, as JSON; nil: it has none.
 	Stored func(key string) []byte
 	// Others yields the stored rows of a view whose keys none of Rows has.

@@ -25,6 +25,8 @@ type Extent struct {
 	Records, Bytes int64
 	// Missing has a clause for each part that is gone, such as "retention has deleted the offsets 0 to 99 of orders/0".
 	Missing []string
+	// IsEdited says that one of these parts is a file that is still there in another version, so it need not be old.
+	IsEdited bool
 	// GoneUntil is the latest time that these parts can have, in milliseconds since 1970; 0: it is not known.
 	GoneUntil int64
 	// Removed has a clause for each file that a spout would not read after a reset, not even in an edited version.

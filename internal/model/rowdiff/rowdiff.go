@@ -69,6 +69,8 @@ type Table struct {
 	// Changed is how many others differ, but were written during the comparison.
 	Changed  int64     `json:"changed"`
 	Examples []Example `json:"examples,omitempty"`
+	// LowestExtra has for each column the first text among the extra rows, in the order of bytes.
+	LowestExtra map[string]string `json:"-"`
 }
 
 // Differs reports whether a row is missing, extra or different.
@@ -86,13 +88,14 @@ type Set struct {
 	examples map[uint64]Example
 	shown    map[Kind]int
 	changed  int64
+	lowest   map[string]string // see Table.LowestExtra
 }
 
 type counts struct{ missing, extra, different int32 }
 
 // NewSet returns the set of a table. If none of its columns is of the key, all are.
 func NewSet(name string, columns []Column) *Set {
-	s := &Set{name: name, columns: slices.Clone(columns), seed: maphash.MakeSeed(), found: map[uint64]counts{}, examples: map[uint64]Example{}, shown: map[Kind]int{}}
+	s := &Set{name: name, columns: slices.Clone(columns), seed: maphash.MakeSeed(), found: map[uint64]counts{}, examples: map[uint64]Example{}, shown: map[Kind]int{}, lowest: map[string]string{}}
 	if !slices.ContainsFunc(columns, func(c Column) bool { return c.IsKey }) {
 		for i := range s.columns {
 			s.columns[i].IsKey = true
@@ -106,6 +109,7 @@ func (s *Set) Add(want, has Row) {
 	row, example := want, Example{Kind: Different}
 	if want == nil {
 		row, example.Kind = has, Extra
+		s.noteLowest(has)
 	} else if has == nil {
 		example.Kind = Missing
 	}
@@ -128,6 +132,14 @@ func (s *Set) Add(want, has Row) {
 	example.Want, example.Has = s.named(want, isShown), s.named(has, isShown)
 	s.shown[example.Kind]++
 	s.examples[id] = example
+}
+
+func (s *Set) noteLowest(row Row) {
+	for i, c := range s.columns {
+		if lowest, has := s.lowest[c.Name]; row[i] != nil && (!has || *row[i] < lowest) {
+			s.lowest[c.Name] = *row[i]
+		}
+	}
 }
 
 func (s *Set) named(row Row, isShown func(column int) bool) map[string]*string {
@@ -167,7 +179,7 @@ func (s *Set) Exclude(row Row) {
 
 // Table returns the result.
 func (s *Set) Table() Table {
-	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed}
+	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, LowestExtra: s.lowest}
 	for _, n := range s.found {
 		t.Missing, t.Extra, t.Different = t.Missing+int64(n.missing), t.Extra+int64(n.extra), t.Different+int64(n.different)
 	}

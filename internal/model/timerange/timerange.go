@@ -32,6 +32,51 @@ type Column struct {
 	// Zone is that of the windows; "": UTC. HasOffset says that the target gets its times in that zone.
 	Zone      string `json:"zone,omitempty"`
 	HasOffset bool   `json:"offset,omitempty"`
+	// Period is what a row covers. Only Since needs it.
+	Period Period `json:"-"`
+}
+
+// Period is the time that a row covers. The zero value stands for a day or less.
+type Period struct {
+	Calendar string // week, month, quarter or year
+	Offset   time.Duration
+	// Length and Step are those of other windows.
+	Length, Step time.Duration
+}
+
+// Longer returns the period that covers more.
+func (p Period) Longer(other Period) Period {
+	const day = 24 * time.Hour
+	days := map[string]time.Duration{"week": 7, "month": 31, "quarter": 92, "year": 366}
+	if max(days[other.Calendar]*day, other.Length) > max(days[p.Calendar]*day, p.Length, day) {
+		return other
+	}
+	return p
+}
+
+// begin returns the beginning of the first period that has a time.
+func (p Period) begin(at time.Time) time.Time {
+	shifted := at.Add(-p.Offset)
+	year, month, day := shifted.Date()
+	switch p.Calendar {
+	case "week":
+		day -= (int(shifted.Weekday()) + 6) % 7
+	case "month":
+		day = 1
+	case "quarter":
+		month, day = month-(month-1)%3, 1
+	case "year":
+		month, day = time.January, 1
+	case "":
+		if p.Length == 0 {
+			return at
+		}
+		_, east := at.Zone()
+		step := cmp.Or(p.Step, p.Length).Milliseconds()
+		sinceStep := (shifted.UnixMilli() + int64(east)*1000 - p.Length.Milliseconds()) % step
+		return at.Add(time.Duration(step-sinceStep)*time.Millisecond - p.Length)
+	}
+	return time.Date(year, month, day, 0, 0, 0, 0, at.Location()).Add(p.Offset)
 }
 
 // Range is the rows that a rebuild concerns. Checkpoints store it.
@@ -39,6 +84,8 @@ type Range struct {
 	Column
 	// From is the time of the first rows that are written.
 	From int64 `json:"from"`
+	// Asked is the time of --since, and Begun the beginning of the first period that has it. Checkpoints lack them.
+	Asked, Begun int64 `json:"-"`
 	// HasGaps says that only rows after the earliest time are deleted, and none up to GoneUntil.
 	HasGaps   bool  `json:"gaps,omitempty"`
 	GoneUntil int64 `json:"gone_until,omitempty"`
@@ -48,7 +95,7 @@ type Range struct {
 
 var beginsWithDate = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
 
-// Since returns the range of the flag --since. A time without an offset is in the column's zone.
+// Since returns the range of the flag --since. A time without an offset is in the column's zone. The range has all of a period that it overlaps.
 func (c Column) Since(text string) (*Range, error) {
 	zone, given := c.Zone, text
 	if c.IsDate { // its days are those of the user's clock
@@ -59,11 +106,13 @@ func (c Column) Since(text string) (*Range, error) {
 		return nil, err
 	}
 	r := &Range{Column: c}
-	if r.From, err = format.Parse(text); err != nil || !beginsWithDate.MatchString(text) {
+	at, err := format.Time(text)
+	if err != nil || !beginsWithDate.MatchString(text) {
 		return nil, fmt.Errorf("--since %s: expected a date or a time, such as 2026-03-02 or 2026-03-02T08:00:00+01:00", given)
 	}
-	if c.IsEnd {
-		r.From++
+	r.Asked, r.Begun = at.UnixMilli(), c.Period.begin(at).UnixMilli()
+	if r.From = r.Begun; c.IsEnd {
+		r.From = r.Asked + 1
 	}
 	return r, nil
 }
@@ -105,6 +154,24 @@ func (c Column) Bound(at int64) *history.Bound {
 	}
 	first := time.UnixMilli(at).Add(unit - time.Millisecond).Truncate(unit)
 	return &history.Bound{Field: c.Field, Value: first.In(zone).Format(layout)}
+}
+
+// After returns the lowest value of the column that belongs to a later period than a time of a row.
+func (c Column) After(at int64) *history.Bound {
+	zone, err := time.LoadLocation(c.Zone)
+	if err != nil || c.IsDate {
+		zone = time.UTC
+	}
+	next := time.UnixMilli(at).In(zone)
+	switch months := map[string]int{"month": 1, "quarter": 3, "year": 12}[c.Period.Calendar]; {
+	case months > 0:
+		next = next.AddDate(0, months, 0)
+	case c.Period.Calendar == "week":
+		next = next.AddDate(0, 0, 7)
+	default:
+		next = next.Add(max(c.Period.Length, time.Millisecond))
+	}
+	return c.Bound(next.UnixMilli())
 }
 
 // Rows returns a phrase for the rows from a time on.

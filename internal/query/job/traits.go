@@ -2,11 +2,14 @@ package job
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -31,6 +34,8 @@ type Traits struct {
 	Inputs []InputTraits
 	// Aggregates says that a result depends on rows of any age, unless its key has a time. With Accumulates it does so even then.
 	Aggregates, Accumulates bool
+	// Period is the longest time that a row of its windows or groups is known to cover.
+	Period timerange.Period
 	// Volatile has a clause for each reason why the same input can give another result at another time.
 	Volatile []consent.Doubt
 }
@@ -78,6 +83,9 @@ func (v *Version) Timing() (facts []string) {
 	return append(facts, fmt.Sprint(t.Delays, t.Windows, t.TimedByInput))
 }
 
+// truncation matches the calls that give the beginning of a period. One that is no key only makes a range begin earlier.
+var truncation = regexp.MustCompile(`date_trunc\s*\(\s*'(week|month|quarter|year)'|\bto\s+(week|month|quarter|year)\s*\)`)
+
 // traitsOf takes the option stage.
 func traitsOf(statements []string, number int) (t Traits) {
 	p, err := replan(statements)
@@ -96,6 +104,9 @@ func traitsOf(statements []string, number int) (t Traits) {
 		}
 	}
 	t.add(stage.Root)
+	for _, found := range truncation.FindAllStringSubmatch(strings.ToLower(strings.Join(statements, ";")), -1) {
+		t.Period = t.Period.Longer(timerange.Period{Calendar: found[1] + found[2]})
+	}
 	last := p.Stages[len(p.Stages)-1]
 	t.OnlyLooksUp = !p.Updating && onlyLooksUp(p, last, last.Root, false)
 	if t.Volatile == nil && (p.Ticks || p.UsesClock) {
@@ -137,6 +148,8 @@ func onlyLooksUp(p *planner.Plan, stage *planner.Stage, n *operator.Node, isLook
 	return !slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return !onlyLooksUp(p, stage, input, isLookedUp) })
 }
 
+func micros(n int64) time.Duration { return time.Duration(n) * time.Microsecond }
+
 func (t *Traits) doubt(reason consent.Reason, clause string) {
 	if d := (consent.Doubt{Reason: reason, Text: clause}); !slices.Contains(t.Volatile, d) {
 		t.Volatile = append(t.Volatile, d)
@@ -170,6 +183,9 @@ func (t *Traits) add(n *operator.Node) {
 		} else if step.Latest != nil {
 			t.doubt(consent.Lookups, "needs old versions of a table, which a snapshot or a compacted topic lacks")
 		}
+	}
+	if w := operator.WindowsBefore(n); w != nil {
+		t.Period = t.Period.Longer(timerange.Period{Length: micros(w.Size), Step: micros(w.Step), Offset: micros(w.Offset)})
 	}
 	if ttl != nil {
 		t.doubt(consent.Clock, "has a time to live, so expired keys come back")

@@ -1,0 +1,35 @@
+package timerange
+
+import (
+	"testing"
+	"time"
+)
+
+func TestARangeHasEachPeriodThatItOverlaps(t *testing.T) {
+	const day = 24 * time.Hour
+	for _, c := range []struct {
+		column      Column
+		since, want string
+	}{
+		{Column{}, "2026-03-19 08:00:00", "2026-03-19T08:00:00Z"},
+		{Column{Zone: "Europe/Berlin"}, "2026-03-19", "2026-03-18T23:00:00Z"},
+		{Column{IsDate: true}, "2026-03-19T00:00:00+09:00", "2026-03-19"},
+		{Column{IsDate: true}, "2026-03-19 08:00:00", "2026-03-20"},
+		{Column{IsEnd: true}, "2026-03-19", "2026-03-19T00:00:01Z"},
+		{Column{Period: Period{Calendar: "week"}}, "2026-03-22", "2026-03-16T00:00:00Z"},
+		{Column{Period: Period{Calendar: "month"}, Zone: "Europe/Berlin", HasOffset: true}, "2026-03-31", "2026-03-01T00:00:00+01:00"},
+		{Column{Period: Period{Calendar: "quarter"}, IsDate: true}, "2026-06-30", "2026-04-01"},
+		{Column{Period: Period{Calendar: "month", Offset: 6 * time.Hour}}, "2026-03-01", "2026-02-01T06:00:00Z"},
+		{Column{Period: Period{Length: 7 * day}}, "2026-03-19", "2026-03-19T00:00:00Z"},
+		{Column{Period: Period{Length: 7 * day}}, "2026-03-25", "2026-03-19T00:00:00Z"},
+		{Column{Period: Period{Length: 7 * day, Step: day}}, "2026-03-19", "2026-03-13T00:00:00Z"},
+	} {
+		r, err := c.column.Since(c.since)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := r.Bound(r.From).Value; got != c.want {
+			t.Errorf("%+v since %s begins at %s, want %s", c.column, c.since, got, c.want)
+		}
+	}
+}
