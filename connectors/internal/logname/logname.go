@@ -13,9 +13,13 @@ import (
 	"github.com/gstorm/gstorm/internal/sys/fileglob"
 )
 
+// setAsideMark is what logrotate adds to a rotated file that is in the way of another, as after a change of its configuration.
+const setAsideMark = `-\d{10}\.backup`
+
 var (
+	setAside = regexp.MustCompile(`\.\d+` + setAsideMark + `$`)
 	// suffix matches what log rotation adds to a name: a number or a date, and the extension of a compressed file.
-	suffix = regexp.MustCompile(`(\.\d+|[._-]\d{4}[\d._:T-]*)?(\.gz|\.zst)?$`)
+	suffix = regexp.MustCompile(`(\.\d+(?:` + setAsideMark + `)?|[._-]\d{4}[\d._:T-]*)?(\.gz|\.zst)?$`)
 	// infix matches a date before the extension, as in app-2026-03-02.log.gz. Other numbers there are often those of processes or ports.
 	infix = regexp.MustCompile(`[._-]20\d\d-?[01]\d-?[0-3]\d[\d._:T-]*?(\.[A-Za-z]+?)(\.gz|\.zst)?$`)
 	// counter matches the last part of a name with a number before the extension, as in app.1.log, app-1.log and app1.log.
@@ -113,6 +117,9 @@ func MovedAlike(formerA, presentA, formerB, presentB string) bool {
 
 // IsBackup reports whether a name is one under which editors and people keep the former version of a file.
 func IsBackup(name string) bool {
+	if setAside.MatchString(name) {
+		return false
+	}
 	return strings.HasSuffix(name, "~") || slices.Contains([]string{".bak", ".backup", ".orig", ".save"}, filepath.Ext(name))
 }
 

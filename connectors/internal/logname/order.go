@@ -35,6 +35,9 @@ func Compare(a, b Age) int {
 	if date.MatchString(addedToA) && date.MatchString(addedToB) {
 		return byNumbers
 	}
+	if setAside.MatchString(a.Name) || setAside.MatchString(b.Name) { // such a file is never compressed, however old it is
+		return cmp.Or(a.Modified.Compare(b.Modified), trueFirst(a.Begun, b.Begun))
+	}
 	return cmp.Or(trueFirst(a.Begun, b.Begun), trueFirst(a.Compressed, b.Compressed), a.Modified.Compare(b.Modified), -byNumbers)
 }
 
