@@ -270,7 +270,8 @@ func (c *cell) awaitAnswers(flags, name string, ended func() bool) (err error) {
 		if failure != nil && c.expected.Refuses != "" && c.hasSaid(c.expected.Refuses) {
 			err = failure
 		}
-		return err != nil || slices.Equal(lines(last), want) || ended()
+		mayDiffer := c.expected.Warns != "" && c.hasSaid(c.expected.Warns)
+		return err != nil || mayDiffer || slices.Equal(lines(last), want) || ended()
 	})
 	return err
 }
