@@ -143,7 +143,7 @@ func (t *TaskContext) Missing(what string) error {
 	if accepted, _ := t.Config[AcceptLoss].(bool); !accepted {
 		return fmt.Errorf("%s, so the spout can't resume at its offset. If that is lost for good, --accept-loss has it go on with what is left", what)
 	}
-	t.Logger.Warn("a part of the source is lost, and the spout continues with what is there, because --accept-loss says so", slog.String("missing", what))
+	t.Logger.Warn("a part of the source is lost, and the spout continues with what is there, because --accept-loss or the plan of a rebuild says so", slog.String("missing", what))
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/reload"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/value/trait"
@@ -97,6 +98,9 @@ func tableSource(v catalog.Values, spoutOf func(catalog.Values) func() gstorm.Sp
 		source.Follow = spoutOf(v)
 		source.IsLog = func() bool { return !tableModeOf(v).isExport(v.Texts("path")) }
 	}
+	if tableModeOf(v) == unlessRotated {
+		source.MayBeLog = func() string { return signOfLog(v.Texts("path")[0]) }
+	}
 	source.Files = func() (paths []string) {
 		for _, pattern := range v.Texts("path") {
 			found, _ := matches(pattern) // a reader reports it
@@ -105,6 +109,19 @@ func tableSource(v catalog.Values, spoutOf func(catalog.Values) func() gstorm.Sp
 		return paths
 	}
 	return source
+}
+
+// signOfLog is reload.Source.MayBeLog. A copy with a date in its name is no sign, because people keep former exports so.
+func signOfLog(path string) string {
+	for _, rotated := range logname.Rotated(path) {
+		if !logname.IsDated(rotated.Name) || logname.IsLog(path) {
+			return "has the rotated file " + rotated.Name
+		}
+	}
+	if logname.IsLog(path) {
+		return "has the name of a log"
+	}
+	return ""
 }
 
 // isCutOff reports whether the error of a record says that the end of its file is missing.

@@ -37,6 +37,8 @@ type Source struct {
 	Files func() []string
 	// IsLog reports whether the files are followed and rotated, so that they do not have the whole table; nil: they never are.
 	IsLog func() bool
+	// MayBeLog returns why the files may be a rotated log, although the user has not said what they are; "" or nil: nothing suggests that.
+	MayBeLog func() string
 	// IsEmpty reports whether a file has no content, not even a header; nil: IsDamage covers that.
 	IsEmpty func(path string) bool
 	// HasHeader reports whether a file begins with a header. That is only known if it has a valid row. nil: the format has none.

@@ -336,6 +336,12 @@ func (s *spout) lostKeyPart() int {
 func (s *spout) beginEmitting() error {
 	d := s.difference
 	d.keepDoubtful()
+	if s.MayBeLog != nil && d.deletes() > 0 && s.replay == nil {
+		if reason := s.MayBeLog(); reason != "" {
+			return fmt.Errorf("the file lacks rows that it had before, and %s, so they are not deleted: set the option reload to false if it is a log, "+
+				"and to true if it is an export of the whole table", reason)
+		}
+	}
 	s.load.updateAs = rowkind.ReloadUpdate
 	if err := s.unapplied(); err != nil {
 		if stops := s.Files != nil && !s.loaded && !s.acceptsLoss(); stops { // a run that is live, or that only finds a database changed, has to go on

@@ -16,7 +16,7 @@ func (g *gate) compare(ctx context.Context) {
 	if g.open.Load() || g.rebuild.Phase() == plan.Replaying {
 		return
 	}
-	result := history.Result{Sink: g.instance, Task: g.sinkTask(), Rows: g.tuples, Stored: g.stale.get}
+	result := history.Result{Sink: g.instance, Task: g.sinkTask(), Rows: g.tuples, Stored: g.stale.get, SkipsEarliest: g.skipsEarliest()}
 	if from := g.writesFrom(); from != timerange.Beginning {
 		result.From = g.exit.Range.Bound(from)
 	}

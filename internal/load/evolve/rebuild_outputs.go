@@ -125,7 +125,11 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 		}
 	}
 	written := names(plainOptions(r.part(exit.To).of.Implementation.Options)["fields"])
-	kindOf := func(field string) value.Kind { return typed.Of(stream.Types, field).Kind }
+	types := stream.Types
+	if len(types) == 0 && r.part(exit.From).Kind == queryKind { // it emits its times as text
+		types = stream.Inferred
+	}
+	kindOf := func(field string) value.Kind { return typed.Of(types, field).Kind }
 	candidates = slices.DeleteFunc(candidates, func(field string) bool {
 		isTime := kindOf(field) == value.TimestampKind || kindOf(field) == value.DateKind || hasWindows && (field == start || field == end)
 		isWritten := len(written) == 0 || slices.Contains(written, field)

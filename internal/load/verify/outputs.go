@@ -96,7 +96,7 @@ func (v *verification) sharesTable(sink *plan.Component) bool {
 // judge returns the first doubt about an output that is not accepted.
 func (v *verification) judge(p *evolve.Plan, output *Output) string {
 	for _, d := range p.Doubts() {
-		if !v.accepts(d.Reason) {
+		if onlyGrowsUsually := d.Reason == consent.Lookups; !onlyGrowsUsually && !v.accepts(d.Reason) {
 			return fmt.Sprintf("%s. %s compares it all the same", d.Text, d.Reason.Flag())
 		}
 		output.caveats = append(output.caveats, d.Text)
@@ -105,11 +105,11 @@ func (v *verification) judge(p *evolve.Plan, output *Output) string {
 	return ""
 }
 
-// accepts reports whether the user has accepted a reason. Today's lookups need no consent, because most of these tables only get new rows.
+// accepts reports whether the user has accepted a reason.
 func (v *verification) accepts(reason consent.Reason) bool {
 	reasons, _, _ := v.version.Config.Strings(gstorm.RebuildAccept)
 	accepted, _ := consent.Parse(reasons) // the plan has checked them
-	return reason == consent.Lookups || accepted.Has(reason)
+	return accepted.Has(reason)
 }
 
 // planFor returns the surveyed plan that compares some outputs.

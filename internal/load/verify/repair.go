@@ -142,6 +142,9 @@ func (v *verification) rebuild(outputs []*Output) {
 	for _, d := range p.Doubts() {
 		if !v.accepts(d.Reason) {
 			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
+			if d.Reason == consent.Lookups {
+				outputs[0].Notes = append(outputs[0].Notes, "rows from before a change of that table may be right as they are: verify with --since and the time of that change leaves them out")
+			}
 			continue
 		}
 		if !reasons.Has(d.Reason) {

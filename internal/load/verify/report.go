@@ -32,6 +32,8 @@ type Output struct {
 	Tables  []rowdiff.Table `json:"tables,omitempty"`
 	// From has the field and the first value of the rows that were compared; "": all were.
 	From string `json:"from,omitempty"`
+	// Skipped says which rows of the range that was asked for are not in Tables, and why; "": none.
+	Skipped string `json:"skipped,omitempty"`
 	// NotCompared is why it has no Tables.
 	NotCompared string   `json:"not_compared,omitempty"`
 	Notes       []string `json:"notes,omitempty"`
@@ -50,7 +52,7 @@ func (o *Output) Differs() bool {
 
 // IsEqual reports whether the job has a table, and all were compared and found equal.
 func (r *Report) IsEqual() bool {
-	isDoubtful := func(o *Output) bool { return o.Differs() || o.IsTable && o.NotCompared != "" }
+	isDoubtful := func(o *Output) bool { return o.Differs() || o.Skipped != "" || o.IsTable && o.NotCompared != "" }
 	return slices.ContainsFunc(r.Outputs, func(o *Output) bool { return o.IsTable }) && !slices.ContainsFunc(r.Outputs, isDoubtful)
 }
 
@@ -65,11 +67,17 @@ func (r *Report) Lines() (lines []string) {
 			skipped++
 		}
 		for _, t := range o.Tables {
-			if lines = append(lines, o.describe(t)...); t.Differs() {
+			switch lines = append(lines, o.describe(t)...); {
+			case t.Differs():
 				differing++
-			} else {
+			case o.Skipped != "":
+				skipped++
+			default:
 				equal++
 			}
+		}
+		if o.Skipped != "" {
+			lines = append(lines, "  not compared: "+o.Skipped)
 		}
 		for _, note := range o.Notes {
 			lines = append(lines, "  note: "+note)

@@ -28,6 +28,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
@@ -120,6 +121,8 @@ func (v *verification) recompute(ctx context.Context) error {
 	}
 	o := v.Worker
 	o.SpillDir, o.Compare, o.State = v.scratch, v.compare, v.openState
+	letters := deadletters.In(v.scratch, v.version.Topology)
+	o.Letters = func(string) (*deadletters.List, error) { return letters, nil }
 	worker, err := launch.New(ctx, v.loaded, v.version.WithRebuild(v.plan.Rebuild()), o)
 	if err != nil {
 		return err
@@ -131,6 +134,7 @@ func (v *verification) recompute(ctx context.Context) error {
 	isInterrupted := ctx.Err() != nil
 	stop()
 	watching.Wait()
+	v.noteFailures(letters.Count())
 	if closing := worker.Secrets.Close(); errors.Is(err, history.ErrCompared) {
 		return closing
 	}
@@ -143,6 +147,15 @@ func (v *verification) recompute(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// noteFailures names the dead letters of the computation as a possible cause of differences.
+func (v *verification) noteFailures(letters int) {
+	for _, output := range v.report.Outputs {
+		if letters > 0 {
+			output.caveats = append(output.caveats, "the computed results lack "+stats.Quantity(letters, "tuple")+" that failed. If the job has handled these, the table may be right")
+		}
+	}
 }
 
 func (v *verification) showProgress(ctx context.Context, worker *launch.Worker) {
@@ -166,6 +179,10 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	output := v.report.Outputs[slices.IndexFunc(v.report.Outputs, func(o *Output) bool { return o.id == id })]
 	if result.From != nil {
 		output.From = result.From.Field + " " + result.From.Value
+	}
+	if result.SkipsEarliest {
+		output.Skipped = fmt.Sprintf("its rows up to %s %s, where the history begins, because they may lack input that is gone. --since %s leaves them out",
+			result.Earliest.Field, result.Earliest.Value, result.Next.Value)
 	}
 	var err error
 	if view, isView := result.Sink.(history.View); isView {

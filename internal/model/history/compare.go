@@ -20,6 +20,8 @@ type Result struct {
 	From *Bound
 	// Earliest is the lowest value of the time in Rows, and Next the first one after it; nil: the rows have no time, or there are none.
 	Earliest, Next *Bound
+	// SkipsEarliest says that From is later than the user has asked, because the rows of Earliest may be incomplete.
+	SkipsEarliest bool
 	// Stored returns the row that a view has under a key, as JSON; nil: it has none.
 	Stored func(key string) []byte
 	// Others yields the stored rows of a view whose keys none of Rows has.

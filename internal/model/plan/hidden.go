@@ -153,6 +153,9 @@ func (idle) Next(context.Context, *gstorm.SpoutCollector) error { return gstorm.
 // Execute implements gstorm.Bolt.
 func (idle) Execute(context.Context, *gstorm.Tuple, *gstorm.Collector) error { return nil }
 
+// AnswersAtOnce lets the readers send blocks.
+func (idle) AnswersAtOnce() {}
+
 // addHistory adds the readers and the copies, and connects them with the branch.
 func (p *Plan) addHistory() {
 	r := p.Rebuild
