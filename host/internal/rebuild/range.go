@@ -81,7 +81,8 @@ func (g *gate) isKeyFrom(key string, from int64) bool {
 
 func (g *gate) warnOfEarliest() {
 	if g.skipsEarliest() {
-		g.Env.Log.Warn("the history has no row before the range, so its earliest rows may lack input that is gone, and stay as they are: if they are complete, rebuild again with --accept gaps",
+		g.Env.Log.Warn("the history has no row before the range, so its earliest rows may lack input that is gone, and stay as they are until a new row replaces them "+
+			"with what the history gives: if they are complete, rebuild again with --accept gaps; otherwise restore that input, and rebuild again",
 			slog.String("component", g.sink.ID), slog.String(g.exit.Range.Field, g.exit.Range.Bound(g.earliest).Value))
 	}
 }

@@ -165,7 +165,8 @@ func (p *Plan) guardAgainst(missing gaps) {
 	advice := ""
 	switch first := (timerange.Column{}).Bound(missing.until + 1).Value; {
 	case isAfterGaps:
-		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part")
+		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part. "+
+			"The new state lacks that part, so a late row for one of its windows or groups would replace that result with a partial one: if such rows can come, restore the input first")
 		return
 	case missing.hasEdits:
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
