@@ -363,7 +363,7 @@ func TestAWindowThatIsEmptyNowMayNotBeAtTheUpgrade(t *testing.T) {
 }
 
 func TestDescriptionsThatCannotBeRead(t *testing.T) {
-	for text, want := range map[string]string{`{"format":4,"components":7}`: "a newer gstorm", `{"format":1,"components":[null]}`: "damaged", `7`: "damaged"} {
+	for text, want := range map[string]string{`{"format":5,"components":7}`: "a newer gstorm", `{"format":1,"components":[null]}`: "damaged", `7`: "damaged"} {
 		if _, err := evolve.Check(planOf(t, filtered()), values(state.Description+"||[]|"+text).each); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}
