@@ -143,7 +143,7 @@ func TestMissingHistoryNeedsConsent(t *testing.T) {
 	}
 	j.shows("spent", `["a",13]`, `["b",2]`)
 	j.finish("--rebuild-anyway", "spent")
-	j.shows("spent", `["a",8]`)
+	j.shows("spent", `["a",8]`, `["b",2]`) // it could not have computed the row of b
 }
 
 func TestTheRepairOfAnEditedFileNeedsTheArchivedOnes(t *testing.T) {
