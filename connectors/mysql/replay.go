@@ -43,7 +43,8 @@ func (c *changes) Survey(ctx context.Context, task *gstorm.TaskContext) (_ past.
 	now, unknown := visible(ctx, c.db) // a rebuild needs no right for this
 	extent.HasRead = func(offsets map[string]json.RawMessage) bool {
 		live := newChanges(c.values)
-		return unknown == nil && live.Seek(offsets) == nil && live.sent != nil && live.sent.compare(now) >= 0
+		areComparable := unknown == nil && live.Seek(offsets) == nil && live.sent != nil
+		return areComparable && live.sent.compare(now) >= 0
 	}
 	return extent, nil
 }

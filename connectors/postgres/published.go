@@ -185,7 +185,8 @@ func (c *changes) renamedUnseen(p *published) string {
 	unknown := slices.IndexFunc(sent, func(name string) bool { return s.column(name) == nil })
 	successor := slices.ContainsFunc(s.Columns, func(a attribute) bool {
 		mayBeIt := a.Since >= c.begun.FinalLSN || !c.values.Has("fields") // as when a rename is rolled back; checkSent stops for one of fields
-		return !a.Dropped && !a.Generated && mayBeIt && c.emits(a.Name) && !slices.Contains(sent, a.Name)
+		isEmitted := !a.Dropped && !a.Generated && c.emits(a.Name)
+		return isEmitted && mayBeIt && !slices.Contains(sent, a.Name)
 	})
 	if unknown < 0 || !successor || !c.snapshots() {
 		return ""

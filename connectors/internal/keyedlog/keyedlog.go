@@ -14,7 +14,7 @@ import (
 const (
 	// simultaneous is up to which difference two modification times say nothing about the order of files.
 	simultaneous = time.Second
-	// mostRows is how many rows a Check remembers. Each takes about 40 bytes.
+	// mostRows is how many rows a Check stores. Each takes about 40 bytes.
 	mostRows = 1 << 20
 )
 

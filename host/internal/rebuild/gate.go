@@ -78,7 +78,8 @@ func (g *gate) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
 	if err != nil {
 		return false, nil //nolint:nilerr // the sink makes a dead letter of it
 	}
-	if isDeletedLater := g.pruner != nil && !g.pruned || g.exit.View && replaying || compares; isDeletedLater && g.deletes(*t) {
+	awaitsPrune := g.pruner != nil && !g.pruned
+	if isDeletedLater := awaitsPrune || g.exit.View && replaying || compares; isDeletedLater && g.deletes(*t) {
 		g.rows.remove(string(key))
 		return true, nil
 	}

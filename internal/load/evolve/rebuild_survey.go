@@ -159,7 +159,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		}
 		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
 		if exit != nil {
-			p.guardExit(exit, r, missing)
+			p.limitDeletes(exit, r, missing)
 		}
 	}
 	advice := ""
@@ -186,8 +186,8 @@ func (p *Plan) doubtTotals() {
 	}
 }
 
-// guardExit limits the deletes of an exit to the times that the history has.
-func (p *Plan) guardExit(exit *plan.Exit, r result, missing gaps) {
+// limitDeletes limits the deletes of an exit to the times that the history has.
+func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
 	if exit.Range != nil && p.since != "" {
 		exit.Range.SkipsEarliest = !p.accepted.Has(consent.Gaps) || p.rebuild.Compares
 	}
