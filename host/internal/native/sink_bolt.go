@@ -195,9 +195,7 @@ func (b *writerBolt) write(ctx context.Context) {
 	b.tracker.BeginWait()
 	defer b.tracker.EndWait()
 	for failures := 0; ; {
-		if !b.Env.Checkpoints.IsEnding() { // otherwise no checkpoint may follow, so the request stays for the next run
-			b.replay()
-		}
+		b.replayUnlessEnding()
 		uncompared, g := b.outbox.Uncompared(), b.outbox.First()
 		if uncompared == "" && g == nil {
 			select {

@@ -84,6 +84,19 @@ func (b *writerBolt) letter(g *sink.Group, t *gstorm.Tuple, failures int, why er
 	return letter, nil
 }
 
+// replayUnlessEnding is replay for a running task. When the run ends, no checkpoint may follow, so the request stays for the next run.
+// The gate keeps the last checkpoints from passing between that check and the outbox, which would leave the tuple unwritten.
+func (b *writerBolt) replayUnlessEnding() {
+	if !b.Letters.Waiting() {
+		return
+	}
+	b.Gate.Enter()
+	defer b.Gate.Leave()
+	if !b.Env.Checkpoints.IsEnding() {
+		b.replay()
+	}
+}
+
 // replay puts the dead letters that are to be replayed into the next group.
 func (b *writerBolt) replay() {
 	if len(b.keyedLetters) > 0 && b.Letters.HasNext() {
