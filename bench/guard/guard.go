@@ -63,13 +63,17 @@ func guard(ctx context.Context, program string, update bool) error {
 	return nil
 }
 
-// lowest returns the lowest costs of several attempts. It stops early if they suffice.
+// lowest returns the lowest costs of several attempts. It stops early if they suffice, or if those of one attempt do: otherwise one
+// unusually low count would decide that a cost has fallen.
 func (j job) lowest(ctx context.Context, program string, suffice func(costs) bool) (costs, error) {
 	lowest := costs{}
 	for range attempts {
 		measured, err := j.measure(ctx, program)
 		if err != nil {
 			return nil, err
+		}
+		if suffice(measured) {
+			return measured, nil
 		}
 		for name, value := range measured {
 			if before, has := lowest[name]; !has || value < before {
