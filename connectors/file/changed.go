@@ -80,9 +80,14 @@ func (t *tail) prefixSum() *prefixsum.Sum {
 	return new(t.running.UpTo(end))
 }
 
+func acceptsLoss(task *gstorm.TaskContext) bool {
+	accepted, _ := task.Config[gstorm.AcceptLoss].(bool)
+	return accepted
+}
+
 // edit returns the error for a file that was changed before a place, unless the user accepts that.
 func (p place) edit(task *gstorm.TaskContext, name string) error {
-	if accepted, _ := task.Config[gstorm.AcceptLoss].(bool); accepted {
+	if acceptsLoss(task) {
 		task.Logger.Warn("a file was changed before its offset, and the results lack that change, because --accept-loss says so",
 			slog.String("file", name), slog.Int64("line", p.Line))
 		return nil
@@ -187,8 +192,8 @@ func (f *followed) checkClosed(at *place, e *entry) error {
 // logEdit is place.edit for a followed file that is no export.
 func (f *followed) logEdit(at place, name string) error {
 	err := at.edit(f.task, name)
-	if f.table != noTable {
-		return errors.Unwrap(err) // a load would delete the rows of the rotated files
+	if err != nil && f.table != noTable { // no *history.ChangedError, because a load would delete the rows of the rotated files
+		return fmt.Errorf("the table counts as a log, because it has rotated files: if it is an export, set the option reload to true. Otherwise: %w", errors.Unwrap(err))
 	}
 	return err
 }

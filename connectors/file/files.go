@@ -18,7 +18,6 @@ import (
 	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
-	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/sys/fileglob"
@@ -47,7 +46,7 @@ type files struct {
 	now        *tail                            // current file; nil: none
 	begun      map[string]place                 // where the last run was, by file
 	read       map[string]json.RawMessage       // positions in files that were begun
-	bySum      map[prefixsum.Sum]string         // the names in begun; nil: not needed yet
+	contents   *contentIndex                    // of begun; nil: not needed yet
 	replaced   forgotten                        // the files whose names others have taken, with --accept-loss
 	keyed      *keyedlog.Check                  // nil: the rows have no key
 	isPlanned  bool                             // keyed knows the files
@@ -308,25 +307,6 @@ func (f *files) end() error {
 	return f.keepIdentity(name)
 }
 
-// noteContent warns if a file that this run has read from its beginning has the checksum of one that an earlier run has read.
-func (f *files) noteContent(t *tail) {
-	sum := t.prefixSum()
-	if isNew := f.begun[t.name].Offset == 0; !isNew || sum == nil || t.reached().Line < fewestEditedLines {
-		return
-	}
-	if f.bySum == nil {
-		f.bySum = map[prefixsum.Sum]string{}
-		for name, at := range f.begun {
-			if at.Sum != nil {
-				f.bySum[prefixsum.Sum{To: at.Sum.To, CRC: at.Sum.CRC}] = name
-			}
-		}
-	}
-	if original := f.bySum[prefixsum.Sum{To: sum.To, CRC: sum.CRC}]; original != "" && filepath.Base(original) != filepath.Base(t.name) { // see followRenames
-		warnOfDuplicate(f.task, t.name, original)
-	}
-}
-
 // Positions returns the places in all files that were begun, by their names.
 func (f *files) Positions() (map[string]json.RawMessage, error) {
 	if f.now == nil {
@@ -338,6 +318,9 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 	}
 	if at.End, err = ending(f.now.file, at.Offset); err != nil {
 		return nil, err
+	}
+	if isShort := 0 < at.Size && at.Size < 2*longestBeginning; isShort && !f.now.packed {
+		at.Opening = openingOf(f.now.file.Unobserved())
 	}
 	at.File = idOf(f.now.info).inode
 	f.read[f.now.name], err = json.Marshal(at)

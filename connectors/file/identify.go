@@ -268,32 +268,6 @@ func (f *followed) doubt(e *entry) error {
 	return nil
 }
 
-// warnOfDuplicate names a new file that has the content of a known one.
-func (f *followed) warnOfDuplicate(e *entry) {
-	isOriginal := func(s *followedFile) bool {
-		if s.Key != e.key {
-			return false
-		}
-		read := s.place().Fingerprint
-		same, _ := e.has(read) // reading the file reports an error
-		if !same || read.Length != e.info.Size() || s.place().Line < fewestEditedLines {
-			return false
-		}
-		return !s.differsFrom(e, read.Length)
-	}
-	for _, known := range [][]*followedFile{f.files, f.gone.byKey[e.key]} {
-		if i := slices.IndexFunc(known, isOriginal); i >= 0 {
-			warnOfDuplicate(f.task, e.name, known[i].Name)
-			return
-		}
-	}
-}
-
-func warnOfDuplicate(task *gstorm.TaskContext, name, original string) {
-	task.Logger.Warn("a file has the same content as one that was read, so its rows count again: a step that removes duplicates by a key prevents that. "+
-		"If it was sent twice, remove it, and "+repairAdvice, slog.String("file", name), slog.String("original", original))
-}
-
 // warnOfOldRotations says in a first run with checkpoints that a log has rotated files, which are not read.
 func warnOfOldRotations(task *gstorm.TaskContext, l listing) {
 	isOld := func(e *entry) bool { return !e.matched && e.series == "" && e.generation <= 0 && e.hasRotatedName() }

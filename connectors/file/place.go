@@ -14,6 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/history"
@@ -36,6 +37,8 @@ type place struct {
 	// These recognize a file that is not followed under another name.
 	File uint64 `json:"file,omitempty"` // its inode
 	End  uint32 `json:"end,omitempty"`  // checksum of the bytes before the offset
+	// Opening is the result of openingOf for a file whose first and last KB overlap; 0: unknown.
+	Opening uint32 `json:"opening,omitempty"`
 }
 
 // source is a line.Source that can go back.
@@ -254,6 +257,10 @@ func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) error 
 			return err
 		}
 		return t.skipEdited(p, read)
+	}
+	if wasWholeUpload := p.Size > 0 && !logname.IsLog(t.name) && !acceptsLoss(task); wasWholeUpload {
+		return history.Changed(fmt.Errorf("%s was read up to line %d (byte %d), and is another file now. If it has only new rows, --accept-loss reads it from its beginning; "+
+			"an upload with a name of its own needs no flag. If it corrects the former file, that flag would count both", t.name, p.Line, p.Offset))
 	}
 	fate := "is another file now"
 	if t.info.Size() < min(p.Offset, longestBeginning) {

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"os"
@@ -45,6 +47,7 @@ type tableJob struct {
 	rows       map[string]string
 	operations []string // since the last call of settle
 	losses     []error
+	log        io.Writer // of warnings; nil: the test's
 }
 
 func newTableJob(t *testing.T, options map[string]any) *tableJob {
@@ -78,6 +81,9 @@ func (j *tableJob) start() {
 	j.spout, j.rows = build(j.t, gstorm.SpoutKind, "csv", j.options).NewSpout().(history.Reloader), state.rows
 	task := connectortest.Task(j.t, 0, 1)
 	task.Commits, task.Subscribers = true, map[string][]string{}
+	if j.log != nil {
+		task.Logger = slog.New(slog.NewTextHandler(j.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	}
 	j.spout.Prepare(history.Reloading{Watches: true, Repair: "--repair"})
 	j.must(j.spout.(gstorm.Opener).Open(j.t.Context(), task))
 	if len(state.offsets) > 0 {

@@ -31,7 +31,8 @@ type difference struct {
 	updates     int             // those of them whose rows differ
 	badWords    map[string]bool // see addBad
 	lastDiffers bool            // the last record is new or changed
-	swept       string          // the last key that was looked at or taken
+	exports     exportCheck
+	swept       string // the last key that was looked at or taken
 }
 
 func newDifference(d *digests) *difference {
@@ -48,7 +49,7 @@ func (c *difference) reset() {
 		t.Discard()
 	}
 	c.rows, c.matched, c.updates, c.swept, c.badWords = 0, 0, 0, "", nil
-	c.lastDiffers = false
+	c.lastDiffers, c.exports = false, exportCheck{}
 }
 
 func numberKey(n int64) string { return string(binary.BigEndian.AppendUint64(nil, uint64(n))) }
@@ -64,7 +65,9 @@ func (c *difference) add(r record, file string, line int64) {
 			c.updates += sign
 		}
 	}
-	if earlier := c.seen.Find(r.key); earlier != nil {
+	earlier := c.seen.Find(r.key)
+	c.exports.add(file, c.seen.Len(), earlier != nil)
+	if earlier != nil {
 		number := intOf(earlier)
 		count(number, -1)
 		c.differing.Set(numberKey(number), nil)

@@ -316,6 +316,15 @@ func (s *spout) warnOfShrinking(inserts, deletes int) {
 	}
 }
 
+// warnOfFormerExports names a load in which earlier files keep the rows that the last export lacks.
+func (s *spout) warnOfFormerExports() {
+	exports := &s.difference.exports
+	if kept := exports.keptRows(); kept > 0 && s.replay == nil {
+		s.task.Logger.Warn("a file has most keys of the table, but the rows that it lacks are not deleted, because earlier files have them: "+
+			"if each file is a whole export, remove the former ones", slog.String("file", exports.file), slog.Int("kept", kept))
+	}
+}
+
 // seemsCutInLastCell reports whether a load ends with a record that is valid, but is probably only the beginning of its line.
 func (s *spout) seemsCutInLastCell() bool {
 	lacksUsualBreak := s.stored.EndsWithBreak && endsWithinCell(s.file)
@@ -356,6 +365,7 @@ func (s *spout) beginEmitting() error {
 		s.task.Logger.Info("the table was loaded again", slog.Int("new", inserts), slog.Int("changed", d.updates), slog.Int("deleted", d.deletes()))
 		s.warnOfShrinking(inserts, d.deletes())
 	}
+	s.warnOfFormerExports()
 	d.forgetBad()
 	s.markStale()
 	s.phase = deleting

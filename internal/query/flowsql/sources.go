@@ -32,7 +32,7 @@ func DeclaredKey(t *gstorm.Topology, id string) []string {
 }
 
 // PrepareSources gives each built-in spout that is read as a table the options by which it emits all rows, and all their changes.
-// It is called before Compile, and returns the errors in those options.
+// It is called before Compile, and returns the problems with those options.
 func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	t.Tables = slices.Clone(t.Tables)
 	for _, s := range t.Tables {
@@ -62,6 +62,7 @@ func PrepareSources(t *gstorm.Topology, builtins gstorm.Builtins) (problems gsto
 			continue
 		default:
 			prepareRecords(t, c, s.Fields, builtins)
+			problems = append(problems, warnOfLog(t, c, &s)...)
 			continue
 		}
 		setDefault(options, "primary_key", []string(s.Fields))
@@ -172,10 +173,22 @@ func prepareRecords(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fiel
 	if reloads && containsAll(fieldsOf(t, spout, builtins), key) {
 		own[history.ReloadKeyOption] = []string(key)
 	}
-	maps.Copy(impl.Options, own)
-	if isKeyedLog := len(key) > 0 && reloaded.IsLog(impl.Name, impl.Options); isKeyedLog && slices.Contains(history.LogReaders, impl.Name) {
+	isKeyedLog := len(key) > 0 && !reloads && reloaded.IsLog(impl.Name, impl.Options) // also with reload set to false
+	if isKeyedLog && slices.Contains(history.LogReaders, impl.Name) {
 		impl.Options[history.LogKeyOption] = []string(key)
 	}
+	maps.Copy(impl.Options, own)
+}
+
+// warnOfLog names a step table whose files may be whole exports.
+func warnOfLog(t *gstorm.Topology, spout *gstorm.Component, step *gstorm.TableStep) gstorm.Problems {
+	impl := &spout.Implementation
+	mayBeExports := len(step.Fields) > 0 && reloaded.IsLog(impl.Name, impl.Options) && isOnlyTable(t, spout, step.Fields)
+	if !mayBeExports {
+		return nil
+	}
+	message, hint := reloaded.LogWarning(spout.ID)
+	return gstorm.Problems{{Severity: gstorm.Warning, At: step.At, Message: message, Hint: hint + "; otherwise set it to false"}}
 }
 
 // isOnlyTable reports whether all consumers of a spout read it as a table with a key. Steps that read it as events would get the changes of a reload too.

@@ -176,8 +176,8 @@ func (c *compiler) noteReloaded(t *planner.Table) {
 			"give it 'once' = 'true' to have it loaded again by difference, or 'once' = 'false' if rows are only added"})
 	}
 	if reloaded.IsLog(builtin, o) && o[history.ReloadOption] == nil && !c.env.Final {
-		c.doubts = append(c.doubts, readingDoubt{t, "the files of " + t.Name.Text + " are a log of changes, so a row that a later file lacks is not deleted",
-			"if each file is a whole export, write it under one name, or set 'reload' = 'true' and remove the former ones"})
+		message, hint := reloaded.LogWarning(t.Name.Text)
+		c.doubts = append(c.doubts, readingDoubt{t, message, hint})
 	}
 	readsOnlyOnce := c.env.Final && !isFile // a file may have a key twice
 	if isLog := reloaded.IsLog(builtin, o); isLog || reloaded.Applies(builtin, o) && !readsOnlyOnce {

@@ -40,6 +40,12 @@ func IsLog(builtin string, options map[string]any) bool {
 	return readsRecords(builtin, options) && !isOneFile && !isAsked(options)
 }
 
+// LogWarning returns the warning for a table for which IsLog holds, and its hint.
+func LogWarning(table string) (message, hint string) {
+	return "the files of " + table + " are a log of changes, so a row that a later file lacks is not deleted",
+		"if each file is a whole export, write it under one name, or set the option reload to true and remove the former ones"
+}
+
 // readsRecords reports whether a spout reads the rows of a table from the beginning of its files.
 func readsRecords(builtin string, options map[string]any) bool {
 	spout := trait.OfSpout(builtin)
