@@ -44,6 +44,8 @@ type source struct {
 	From    pglogrepl.LSN   `json:"from,omitempty"` // the spout has joined the slot of a sibling there, and emits no earlier commits
 	Scope   capture.Scope   `json:"scope,omitzero"`
 	Reloads capture.Reloads `json:"reloads,omitempty"`
+	// Parents has the tables that each one has ever been seen to reference, by relation.name. See keepReferences.
+	Parents map[string][]string `json:"parents,omitempty"`
 }
 
 // shape returns the shape of a table; nil: the table is new to the spout.

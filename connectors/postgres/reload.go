@@ -92,6 +92,32 @@ func (c *changes) swapped(ctx context.Context) (tables []*relation, err error) {
 	return tables, nil
 }
 
+// keepReferences adds the former foreign keys to swapped tables to c.parents. A migration moves these keys only after its swap, and the copy
+// has them all the time.
+func (c *changes) keepReferences(swapped []*relation) {
+	for _, child := range c.tables {
+		for _, parent := range swapped {
+			if slices.Contains(c.source.Parents[child.name], parent.name) && !slices.Contains(c.parents[child], parent) {
+				c.parents[child] = append(c.parents[child], parent)
+			}
+		}
+	}
+	c.tables = capture.ParentsFirst(c.tables, c.parents)
+}
+
+// knownParents returns source.Parents with the present foreign keys.
+func (c *changes) knownParents() map[string][]string {
+	known := map[string][]string{}
+	for _, child := range c.tables {
+		for _, parent := range c.tables {
+			if slices.Contains(c.parents[child], parent) || slices.Contains(c.source.Parents[child.name], parent.name) {
+				known[child.name] = append(known[child.name], parent.name)
+			}
+		}
+	}
+	return known
+}
+
 // startReload adds the reload of a table to a source that is about to replace c.source. The table's snapshot starts at its first row.
 func (c *changes) startReload(next *source, table *relation, v verdict) {
 	hasNoRowsYet := (c.source.shape(table) == nil || c.isUnread(table)) && !c.isSuccessor(table)

@@ -56,6 +56,7 @@ func (c *changes) resume(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.keepReferences(swapped)
 	reloads, truncates := c.source.Reloads.Keep(c.tableNames(), c.policy())
 	again := capture.WithReferencing(slices.Concat(named, swapped), c.tables, capture.LinkNamesakes(c.tables, c.parents, bareName))
 	h, err := c.readHistory(ctx)
@@ -70,6 +71,7 @@ func (c *changes) resume(ctx context.Context) error {
 		return err
 	}
 	next := source{System: h.SystemID, Timeline: h.Timeline, Requests: request.Record(c.source.Requests), Tables: make([]shape, len(c.tables)), Reloads: reloads}
+	next.Parents = c.knownParents()
 	verdicts := make([]verdict, len(c.tables))
 	for i, table := range c.tables {
 		if next.Tables[i], verdicts[i], err = c.examine(ctx, table, slices.Contains(again, table)); err != nil {

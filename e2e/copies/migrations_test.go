@@ -291,6 +291,22 @@ func TestANewSnapshotWritesOnlyDifferences(t *testing.T) {
 	}
 }
 
+// An online migration renames its new table first, and moves the foreign keys to it later.
+func TestASwapLoadsTheTablesThatReferencedTheFormerOne(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	server := startServer(t, postgres)
+	s := newShop(t, server, server)
+	s.run(s.target, shopTables(postgres))
+	s.start(true)
+	s.until(s.difference)
+	s.copy.kill()
+	s.run(s.source, `CREATE TABLE migrated (LIKE customers INCLUDING ALL); INSERT INTO migrated TABLE customers;
+		ALTER TABLE customers RENAME TO retired; ALTER TABLE migrated RENAME TO customers`)
+	s.copy.start(false)
+	s.untilLogged("table=orders because_of_another_table=true")
+	s.until(s.difference)
+}
+
 const notifications = `from gostorm import Builtin, Topology, table
 
 

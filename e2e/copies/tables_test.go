@@ -144,11 +144,14 @@ func (l *life) removeWhere(t *table, condition string) {
 }
 
 func (l *life) changeKey(t *table) {
-	id := l.someID(t)
+	id, next := l.someID(t), l.freeID(t)
 	if t.child != nil {
 		l.exec(l.source, "UPDATE %s SET parent = NULL WHERE parent = %s", t.child, id)
 	}
-	l.exec(l.source, "UPDATE %s SET id = %s WHERE id = %s", t, l.freeID(t), id)
+	if l.separate && t.child != nil { // separate sinks can't tell the children of a deleted parent from those of one that moves to its key
+		next = strconv.Itoa(idsInRange + l.next())
+	}
+	l.exec(l.source, "UPDATE %s SET id = %s WHERE id = %s", t, next, id)
 }
 
 // swapPlaces exchanges two values of the column that is unique in orders. Without deferred constraints that takes a third value.
