@@ -278,7 +278,7 @@ func (f *files) open(name string) (*tail, error) {
 		return nil, errors.Join(err, t.close())
 	}
 	if wasReplaced := t.behind.End < f.begun[name].Offset && t.behind.Number == 0; wasReplaced {
-		f.replaced.add(name, f.begun[name].Line)
+		f.replaced.add(name, f.begun[name].Line, f.begun[name].Latest)
 		f.read[f.replacedName()], _ = json.Marshal(f.replaced) // numbers and strings have no errors
 	}
 	return t, nil
@@ -322,9 +322,20 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 	if isShort := 0 < at.Size && at.Size < 2*longestBeginning; isShort && !f.now.packed {
 		at.Opening = openingOf(f.now.file.Unobserved())
 	}
-	at.File = idOf(f.now.info).inode
+	at.File, at.Latest = idOf(f.now.info).inode, max(f.begun[f.now.name].Latest, f.latest(f.now.name))
 	f.read[f.now.name], err = json.Marshal(at)
 	return f.read, err
+}
+
+// latest is eventtime.Files.Latest for a file.
+func (f *files) latest(name string) int64 {
+	if f.host == nil {
+		return 0
+	}
+	if len(f.all) == 1 { // see divide
+		name = ""
+	}
+	return f.host.Latest(name)
 }
 
 // Seek goes on where the last run was.

@@ -84,7 +84,7 @@ func (s *followedFile) place() followedPlace {
 	if p.IsOrigin = p.isSkipped(); s.tail != nil {
 		p.place, p.Fingerprint = s.tail.reached(), s.tail.content.fingerprint()
 		p.Name, p.Sum, p.Left = s.Name, s.tail.prefixSum(), !s.tail.left.IsZero()
-		p.Modified = s.modified.UnixNano()
+		p.Modified, p.Latest = s.modified.UnixNano(), s.Latest
 		if c := s.tail.content; c.offset == p.Fingerprint.Length {
 			p.Ending = crc32.ChecksumIEEE(c.last[int64(len(c.last))-endingBytes(c.offset):])
 		}
@@ -92,9 +92,17 @@ func (s *followedFile) place() followedPlace {
 	return p
 }
 
+// noteLatest brings place.Latest of a file up to date.
+func (f *followed) noteLatest(s *followedFile) {
+	if f.backlog != nil {
+		s.Latest = max(s.Latest, f.backlog.host.Latest(s.id))
+	}
+}
+
 // Positions returns the places in the task's files; nil for those that are gone.
 func (f *followed) Positions() (_ map[string]json.RawMessage, err error) {
 	for _, s := range f.files {
+		f.noteLatest(s)
 		if f.positions[s.id], err = json.Marshal(s.place()); err != nil {
 			return nil, err
 		}

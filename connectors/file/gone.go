@@ -61,7 +61,7 @@ func (f *followed) setFiles(stored []*followedFile) {
 // bury stores a tombstone for a file that is gone. A log that was truncated can't return, and is only counted.
 func (f *followed) bury(p followedPlace) {
 	if isTruncatedLog := p.Inode == 0 && logname.IsLog(p.Name); isTruncatedLog || p.Fingerprint.Length <= 0 {
-		f.forgotten.add(p.Name, p.Line)
+		f.forgotten.add(p.Name, p.Line, p.Latest)
 		return
 	}
 	p.GoneAt, p.IsOrigin = time.Now().UnixNano(), p.isSkipped()
@@ -79,7 +79,7 @@ func (f *followed) bury(p followedPlace) {
 // dropTombstone forgets a file that is gone, except for the number of its lines.
 func (f *followed) dropTombstone(s *followedFile) {
 	f.gone.remove(s)
-	f.forgotten.add(s.Name, s.Line)
+	f.forgotten.add(s.Name, s.Line, s.Latest)
 	f.positions[s.id] = nil
 }
 

@@ -26,8 +26,8 @@ type pastFile struct {
 	label         string // its name at the checkpoint, made unique
 }
 
-// readPast returns the files of a checkpoint's offsets, and a clause for those that the spout has forgotten.
-func readPast(cut map[string]json.RawMessage) (past map[string]*pastFile, missing []string, err error) {
+// readPast returns the files of a checkpoint's offsets, and those that the spout has forgotten.
+func readPast(cut map[string]json.RawMessage) (past map[string]*pastFile, missing []forgotten, err error) {
 	past = map[string]*pastFile{}
 	namesakes := map[string]int{}
 	for _, id := range slices.Sorted(maps.Keys(cut)) {
@@ -38,7 +38,7 @@ func readPast(cut map[string]json.RawMessage) (past map[string]*pastFile, missin
 		case cut[id] == nil, id == rotationsPosition, follows && id == pathsPosition:
 		case follows && strings.HasPrefix(id, forgottenPrefix):
 			err = json.Unmarshal(cut[id], &gone)
-			missing = append(missing, gone.String())
+			missing = append(missing, gone)
 		default:
 			err = json.Unmarshal(cut[id], &p.followedPlace)
 		}
@@ -200,13 +200,21 @@ type forgotten struct {
 	Files int64  `json:"files"`
 	Lines int64  `json:"lines"`
 	Last  string `json:"last"`
+	// Latest is place.Latest for all these lines.
+	Latest int64 `json:"latest,omitempty"`
 }
 
 // add counts lines that no file has any more.
-func (g *forgotten) add(name string, lines int64) {
-	if lines > 0 {
-		*g = forgotten{g.Files + 1, g.Lines + lines, name}
+func (g *forgotten) add(name string, lines, latest int64) {
+	if lines <= 0 {
+		return
 	}
+	if isUnknown := latest == 0 || g.Files > 0 && g.Latest == 0; isUnknown {
+		g.Latest = 0
+	} else {
+		g.Latest = max(g.Latest, latest)
+	}
+	g.Files, g.Lines, g.Last = g.Files+1, g.Lines+lines, name
 }
 
 // String returns the clause for history.Extent.Missing.

@@ -34,6 +34,9 @@ type place struct {
 	// Sum is the checksum of what was read; nil: unknown, as in the positions of 0.4.
 	Sum *prefixsum.Sum `json:"sum,omitempty"`
 
+	// Latest is the latest event time before the offset, in milliseconds since 1970; 0: unknown, as when nothing depends on it.
+	Latest int64 `json:"latest,omitempty"`
+
 	// These recognize a file that is not followed under another name.
 	File uint64 `json:"file,omitempty"` // its inode
 	End  uint32 `json:"end,omitempty"`  // checksum of the bytes before the offset

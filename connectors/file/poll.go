@@ -370,7 +370,7 @@ func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 		return errors.Join(err, t.close())
 	}
 	if t.behind.End < at.Offset {
-		f.forgotten.add(at.Name, at.Line-t.reached().Line)
+		f.forgotten.add(at.Name, at.Line-t.reached().Line, at.Latest)
 	}
 	if f.kept >= merge.Descriptors() && e.held == nil {
 		t.file.Release()
@@ -413,6 +413,7 @@ func (f *followed) forget(resumes bool) error {
 				Err: fmt.Errorf("the file %s: the lines from here on are lost; rotate it by renaming", s.fate(false)),
 			})
 		}
+		f.noteLatest(s)
 		f.bury(s.followedPlace)
 		f.positions[s.id], s.id = nil, ""
 	}

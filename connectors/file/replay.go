@@ -28,7 +28,7 @@ type replayed struct {
 	rotates  bool // a log may have several files
 	links    logname.Links
 	past     map[string]*pastFile
-	missing  []string         // of forgotten files
+	missing  []forgotten
 	emitted  map[string]int64 // offsets, by label
 	sum      int64            // of emitted
 	total    int64            // bytes of the range
@@ -69,9 +69,9 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	if err != nil {
 		return history.Extent{}, err
 	}
-	removed := slices.Clone(r.missing)
+	removed := r.clauses()
 	lost := r.dropGone(&search)
-	extent := history.Extent{Missing: slices.Clone(r.missing), Removed: removed}
+	extent := history.Extent{Missing: r.clauses(), Removed: removed}
 	intact := map[fileID]bool{}
 	for _, label := range slices.Sorted(maps.Keys(r.past)) {
 		p := r.past[label]
@@ -92,14 +92,36 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	others := slices.DeleteFunc(slices.Clone(current.entries), func(e *entry) bool { return intact[idOf(e.info)] })
 	wentAt := func(p *pastFile) int64 { return cmp.Or(p.GoneAt, math.MaxInt64) }
 	slices.SortStableFunc(lost, func(a, b *pastFile) int { return cmp.Compare(wentAt(b), wentAt(a)) }) // a file replaces the last one of its name
+	var gone []*pastFile
 	for _, p := range lost {
 		if i := slices.IndexFunc(others, func(e *entry) bool { return p.mayBeEditedTo(e, r.limits) }); i >= 0 {
 			others, extent.IsEdited = slices.Delete(others, i, i+1), true
 		} else {
-			extent.Removed = append(extent.Removed, p.loss())
+			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
 		}
 	}
+	extent.GoneUntil = latestOf(r.missing, gone)
 	return extent, nil
+}
+
+// clauses describes r.missing.
+func (r *replayed) clauses() (clauses []string) {
+	for _, gone := range r.missing {
+		clauses = append(clauses, gone.String())
+	}
+	return clauses
+}
+
+// latestOf returns history.Extent.GoneUntil for the files that are missing.
+func latestOf(counted []forgotten, lost []*pastFile) int64 {
+	var all forgotten
+	for _, gone := range counted {
+		all.add(gone.Last, gone.Lines, gone.Latest)
+	}
+	for _, p := range lost {
+		all.add(p.Name, p.Line, p.Latest)
+	}
+	return all.Latest
 }
 
 // dropGone replaces the tombstones of files that have not returned with one clause, and returns them.
@@ -111,13 +133,13 @@ func (r *replayed) dropGone(search *finder) (dropped []*pastFile) {
 			continue
 		}
 		if e, err := search.find(p); e == nil && err == nil { // reading the file reports an error
-			gone.add(p.Name, p.Line)
+			gone.add(p.Name, p.Line, p.Latest)
 			r.total, dropped = r.total-p.Offset, append(dropped, p)
 			delete(r.past, label)
 		}
 	}
 	if gone.Files > 0 {
-		r.missing = append(r.missing, gone.String())
+		r.missing = append(r.missing, gone)
 	}
 	return dropped
 }
@@ -146,7 +168,7 @@ func (r *replayed) count(label string, offset int64) {
 func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	search := finder{patterns: r.patterns, links: r.links}
 	r.dropGone(&search)
-	for _, what := range r.missing {
+	for _, what := range r.clauses() {
 		if err := task.Missing(what); err != nil {
 			return err
 		}

@@ -68,6 +68,14 @@ func (m *Marks) Latest() int64 {
 	return latest
 }
 
+// LatestOf is Latest for one partition.
+func (m *Marks) LatestOf(partition string) int64 {
+	if p := m.parts[partition]; p != nil {
+		return p.latest
+	}
+	return math.MinInt64
+}
+
 // Forget discards a partition that has ended. It reports whether a checkpoint may have it.
 func (m *Marks) Forget(partition string) (stored bool) {
 	p := m.parts[partition]

@@ -54,6 +54,9 @@ func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writer
 	if b.Env.Plan.TakesTransactions(b.Component) {
 		w.outbox.KeepWhole()
 	}
+	if b.Env.Plan.Corrects(b.Component.ID) {
+		w.outbox.ExpectCorrection()
+	}
 	b.opened = w.compareAtStart
 	b.ConvertRuns()
 	b.Memory.Outbox, b.interruptible, b.AnswersAtOnce = w.outbox, false, true

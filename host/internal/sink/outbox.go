@@ -46,6 +46,7 @@ type Outbox struct {
 	compares  bool   // the sink has a record; see history
 	ordered   bool   // the sink upserts; see Retry
 	whole     bool   // see KeepWhole
+	corrected bool   // see ExpectCorrection
 
 	mu        sync.Mutex  // guards all below
 	own       *sender     // nil before name is called

@@ -101,6 +101,7 @@ To continue, either:
 	return reason + `.
 To continue, either:
   - put back the newest data of the target: nothing is repeated or skipped
+  - for tables with a key, compute the rows again from the history: gstorm verify prints the command
   - start from an earlier savepoint, or without state: all sinks write again the results of the input since then, as far as the sources replay it
   - start from a savepoint of this checkpoint: nothing is repeated, and what the target has lost stays missing` + fromSavepoint
 }
@@ -113,6 +114,10 @@ func (o *Outbox) hasHistory(s *sender) bool {
 
 // isForeign reports whether a sender has another prefix than the state.
 func (o *Outbox) isForeign(s *sender) bool { return !strings.HasPrefix(s.name, o.folder()) }
+
+// ExpectCorrection says that a rebuild will write the rows of the target again, so its record may be behind at the start. It is called
+// before the run starts.
+func (o *Outbox) ExpectCorrection() { o.corrected = true }
 
 // Uncompared returns the name of a sender whose record has to be compared before anything is written; "": there is none.
 func (o *Outbox) Uncompared() string {
@@ -143,7 +148,14 @@ func (o *Outbox) Compare(writer string, r gstorm.Record) (warning string, err er
 	defer o.mu.Unlock()
 	s := o.sender(writer)
 	before := s.history
+	isRestored := o.corrected && !s.compared && r.Number < s.recorded
+	if isRestored {
+		s.recorded = r.Number
+	}
 	warning, m := s.compare(r)
+	if isRestored && warning == "" {
+		warning = "the target lacks batches that were written to it, as after a restore; the run continues, because its rebuild writes the rows again"
+	}
 	if m != nil {
 		m.Writer = writer
 		return "", m

@@ -22,7 +22,7 @@ import (
 // unless it would have to know the settings of a spout.
 func convertsInputs(c *plan.Component) bool {
 	isQuery := c.Implementation.Type == gstorm.BuiltinImplementation && c.Implementation.Name == "sql"
-	return slices.ContainsFunc(c.Typed, func(in plan.TypedInput) bool { return !isQuery || in.TimeFormat != nil })
+	return c.Floor != nil || slices.ContainsFunc(c.Typed, func(in plan.TypedInput) bool { return !isQuery || in.TimeFormat != nil })
 }
 
 // typedSource is a sender of tuples, as one task converts them.
@@ -53,8 +53,10 @@ func (s *typedSources) of(c *plan.Component, source *gstorm.Source) *typedSource
 	found := s.all[key]
 	if found == nil || !slices.Equal(found.source.Fields, source.Fields) { // a dead letter has the fields of its time
 		found = &typedSource{source: new(*source), converter: c.Converter(source)}
+		if in := c.TypedInput(source.Component, source.Stream); in != nil && found.converter != nil {
+			found.source.Types = in.Types
+		}
 		if found.converter != nil {
-			found.source.Types = c.TypedInput(source.Component, source.Stream).Types
 			found.viewer = packed.NewViewer(slices.Repeat([]bool{true}, len(source.Fields)))
 		}
 		s.all[key] = found

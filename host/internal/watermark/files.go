@@ -45,6 +45,9 @@ func (f *files) Enter(name string, others int64) {
 	f.reading, f.name, f.of.tracker.Ceiling = true, name, others
 }
 
+// Latest implements eventtime.Files.
+func (f *files) Latest(name string) int64 { return max(f.of.watermarks.marks.LatestOf(name), 0) }
+
 // Replay implements eventtime.Files.
 func (f *files) Replay(emit func()) {
 	name, others := f.name, f.of.tracker.Ceiling

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/query/flowsql"
 	"github.com/gstorm/gstorm/internal/query/sharing"
@@ -90,6 +91,8 @@ type part struct {
 	Timers     bool            `json:"timers,omitempty"`
 	Sources    []string        `json:"sources,omitempty"` // the ids of the spouts upstream
 
+	// Floor is plan.Component.Floor, as the last rebuild has left it.
+	Floor *timerange.Floor `json:"floor,omitempty"`
 	// Filters is the number of filters among its fused steps; nil: it has no such steps, or was described without that number.
 	Filters *int `json:"filters,omitempty"`
 	// Code has a digest for each step of a function over a table, whose query stores the results.

@@ -26,9 +26,14 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s forgets which rows the table had, so those that were deleted since the last run stay in %s: add --rebuild for each",
 				e.flag(), strings.Join(kept, ", ")))
 		}
-		if twice := r.recounting(spout.ID, map[string]bool{}); twice != nil {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("%s reads the source again, so its rows count twice in %s. To compute only one query or bolt again, write --rebuild NAME without any reset",
-				e.flag(), strings.Join(twice, ", ")))
+		twice := r.recounting(spout.ID, map[string]bool{})
+		recount := fmt.Sprintf("%s reads the source again, so its rows count twice in %s", e.flag(), strings.Join(twice, ", "))
+		switch {
+		case twice == nil:
+		case r.since != "": // without that flag, released versions have only warned
+			r.Plan.doubt(consent.Doubt{Reason: consent.Totals, Text: recount + ", also those before --since. Rebuild these too, with the files that are gone restored"})
+		default:
+			r.Warnings = append(r.Warnings, recount+". To compute only one query or bolt again, write --rebuild NAME without any reset")
 		}
 	}
 	for i, row := range r.Rows {

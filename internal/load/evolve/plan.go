@@ -209,6 +209,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored[len(stored)-1].Earlier = ""
 			stored[len(stored)-1].Lacks = ""
 			stored[len(stored)-1].Former = nil
+			stored[len(stored)-1].Floor = nil
 			if n := find(fresh, o.ID); n != nil {
 				stored[len(stored)-1].Filters = n.Filters
 			}

@@ -60,6 +60,7 @@ func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*
 		r.addExitRows()
 		r.askConsent()
 	}
+	r.keepFloors()
 	r.warnOfPartialInput(others)
 	r.warnOfEarlierChanges()
 	r.warnOfFlushedWindows()

@@ -76,6 +76,7 @@ type result struct {
 	time          *timerange.Column // nil: its rows have none
 	boundsDeletes bool              // it can delete only the rows from a time on
 	isTotal       bool              // each of its rows can depend on input of any age
+	hasState      bool              // a row is computed from several events
 }
 
 // noteResult adds the result of an exit to the plan, and gives the exit the range of --since.
@@ -87,9 +88,9 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 		aggregates = aggregates || counts || traits.Aggregates
 		accumulates = accumulates || traits.Accumulates || len(n.States) > 0 && !counts
 	}
-	found, to := result{output: exit.To}, r.part(exit.To)
+	found, to := result{output: exit.To, hasState: aggregates || accumulates || r.afterWindows(exit.From)}, r.part(exit.To)
 	if exit.Upserts && to.Kind != codeKind {
-		found.time = r.timeOf(*exit, !aggregates && !accumulates && !r.afterWindows(exit.From))
+		found.time = r.timeOf(*exit, !found.hasState)
 	}
 	found.isTotal = accumulates || aggregates && found.time == nil
 	if found.time != nil {
@@ -103,6 +104,36 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	}
 	r.results = append(r.results, found)
 	return found
+}
+
+// keepFloors gives each output its stored floor, unless the state before it is computed again.
+func (r *rebuilding) keepFloors() {
+	for _, o := range r.inv.storedParts(r.parts) {
+		id, isPaired := r.ids[o.ID]
+		if o.Floor == nil || !isPaired {
+			continue
+		}
+		keepsState := func(before string) bool {
+			n := r.part(before)
+			return before != id && n.Kind != spoutKind && n.stateful() && !r.branch[before] && !r.startsEmpty(before)
+		}
+		if slices.ContainsFunc(r.upstream(id), keepsState) {
+			r.part(id).Floor = o.Floor
+		}
+	}
+}
+
+// withFloors returns a version whose outputs have their floors.
+func (p *Plan) withFloors(version *plan.Plan) (*plan.Plan, error) {
+	if !slices.ContainsFunc(p.described.Parts, func(n *part) bool { return n.Floor != nil }) {
+		return version, nil
+	}
+	return version.Rewired(func(c *plan.Component) bool {
+		if n := find(p.described.Parts, c.ID); n != nil {
+			c.Floor = n.Floor
+		}
+		return true
+	})
 }
 
 // timeOf returns the field of an exit that has the time of a row; nil: there is none. Unless each row stems from one event, the field is in the key.

@@ -85,15 +85,18 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		if len(extent.Missing) > 0 {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
+			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
 		}
 		if n := find(p.described.Parts, spout); n != nil && n.Lacks != "" {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, n.Lacks))
+			missing.isUndated = true
 		}
 	}
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {
 		if extent, _ := s.Extent(spout, p.resetFiles[spout]); len(extent.Removed) > 0 { // the spout reports an error when it reads
 			missing.clauses = append(missing.clauses, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(extent.Removed)))
-			if !p.accepted.Has(consent.Deletes) { // otherwise the files should never have counted
+			missing.until, missing.isUndated = max(missing.until, extent.GoneUntil), true // files that were only renamed have no part in it
+			if !p.accepted.Has(consent.Deletes) {                                         // otherwise the files should never have counted
 				find(p.described.Parts, spout).Lacks = "it was reset without some files that it had read"
 			}
 		}
@@ -135,9 +138,18 @@ func describeDeletes(r *timerange.Range) string {
 
 // gaps is what the sources of a rebuild lack.
 type gaps struct {
-	clauses  []string
-	until    int64 // see history.Extent.GoneUntil
-	hasEdits bool  // see history.Extent.IsEdited
+	clauses   []string
+	until     int64 // see history.Extent.GoneUntil
+	hasEdits  bool  // see history.Extent.IsEdited
+	isUndated bool  // until does not cover all of them
+}
+
+// end returns the latest time that any gap can have; 0: it is not known.
+func (g gaps) end() int64 {
+	if g.isUndated || g.hasEdits {
+		return 0
+	}
+	return g.until
 }
 
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
@@ -151,31 +163,72 @@ func (p *Plan) guardAgainst(missing gaps) {
 			exit = &p.rebuild.Exits[i]
 		}
 		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > missing.until && !missing.hasEdits
-		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps {
-			isLimited, canLimit = false, false
-			cause += fmt.Sprintf(". A row of %s covers the time from %s on, which is before --since. If the history has all of it, write --since %[2]s; otherwise restore it, or leave %[1]s out",
-				plan.ShortName(r.output), exit.Range.Bound(exit.Range.Begun).Value)
+		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps && !isWhole(exit.Range, missing) {
+			isLimited = false
+			cause += describeOverlap(r.output, exit.Range, missing)
+			canLimit = canLimit && missing.until >= exit.Range.Begun
 			exit.Range.From = max(exit.Range.From, exit.Range.Asked) // a closed one stays whole
 		}
 		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
 		if exit != nil {
+			p.setFloor(exit, r, missing)
 			p.limitDeletes(exit, r, missing)
 		}
 	}
 	advice := ""
-	switch first := (timerange.Column{}).Bound(missing.until + 1).Value; {
+	switch {
+	case isAfterGaps && missing.end() > 0:
+		p.Warnings = append(p.Warnings, cause+". That part ends before the range")
+		return
 	case isAfterGaps:
-		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part. "+
-			"The new state lacks that part, so a late row for one of its windows or groups would replace that result with a partial one: if such rows can come, restore the input first")
+		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part")
 		return
 	case missing.hasEdits:
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
 	case canLimit && missing.until > 0:
-		advice = ". --since " + first + ", or a later time, leaves the rows before it as they are"
+		advice = ". --since " + p.firstSince(missing) + ", or a later time, leaves the rows before it as they are"
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice})
+}
+
+// isWhole reports whether the sources know that they have all input of a range.
+func isWhole(r *timerange.Range, missing gaps) bool {
+	return missing.end() > 0 && r.IsWholeAfter(missing.end())
+}
+
+// describeOverlap returns the sentences about a range whose first rows have begun before --since.
+func describeOverlap(output string, r *timerange.Range, missing gaps) string {
+	begun := r.Bound(r.Begun).Value
+	overlap := fmt.Sprintf(". A row of %s covers the time from %s on, which is before --since", plan.ShortName(output), begun)
+	if missing.until >= r.Begun {
+		return overlap
+	}
+	return overlap + fmt.Sprintf(". If the history has all of it, write --since %s; otherwise restore it, or leave %s out", begun, plan.ShortName(output))
+}
+
+// firstSince returns the earliest --since whose rows have no input from the gaps. All results have a time.
+func (p *Plan) firstSince(missing gaps) (since string) {
+	latest := int64(timerange.Beginning)
+	for _, r := range p.results {
+		first := r.time.FirstAfter(missing.until).Value
+		if at, _ := timerange.TimeOf(first); at > latest { // it is a time
+			latest, since = at, first
+		}
+	}
+	return since
+}
+
+// setFloor protects the rows before the range of an exit, whose state the rebuild can't compute.
+func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
+	if p.since == "" || exit.Range == nil || !r.hasState || p.rebuild.Compares {
+		return
+	}
+	floor := exit.Range.Floor(missing.end())
+	find(p.described.Parts, exit.To).Floor = floor
+	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one would lack input, so it becomes a dead letter: "+
+		"if such rows can come, restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
 }
 
 func (p *Plan) doubtTotals() {
@@ -189,7 +242,8 @@ func (p *Plan) doubtTotals() {
 // limitDeletes limits the deletes of an exit to the times that the history has.
 func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
 	if exit.Range != nil && p.since != "" {
-		exit.Range.SkipsEarliest = !p.accepted.Has(consent.Gaps) || p.rebuild.Compares
+		writesParts := p.accepted.Has(consent.Gaps) && !p.rebuild.Compares
+		exit.Range.SkipsEarliest = !writesParts && !isWhole(exit.Range, missing)
 	}
 	switch {
 	case p.accepted.Has(consent.Deletes):

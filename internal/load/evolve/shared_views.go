@@ -36,7 +36,10 @@ func (p *Plan) Wire(version *plan.Plan) (*plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.outdated.apply(wired)
+	if wired, err = p.outdated.apply(wired); err != nil {
+		return nil, err
+	}
+	return p.withFloors(wired)
 }
 
 func (inv *Inventory) layout() sharing.Layout {

@@ -45,7 +45,7 @@ func (v *verification) planRepair() {
 			output.Notes = append(output.Notes, "the sink has no key, so empty its table before the repair, which appends all rows")
 		}
 	}
-	if rebuilt != nil {
+	if rebuilt = v.withEarliestRange(rebuilt); rebuilt != nil {
 		v.rebuild(append(rebuilt, v.withSameCode(rebuilt)...))
 	}
 	isContinuous := v.report.IsRunning || slices.ContainsFunc(v.version.Components, func(c plan.Component) bool {
@@ -54,6 +54,24 @@ func (v *verification) planRepair() {
 	if v.report.Repair != nil && !isContinuous && !v.hasEndedInput() {
 		v.report.Repair = append(v.report.Repair, "--catch-up")
 	}
+}
+
+// withEarliestRange returns those of some outputs whose repair can begin first. A rebuild has one --since, so the others need another.
+func (v *verification) withEarliestRange(outputs []*Output) (chosen []*Output) {
+	from := func(o *Output) int64 {
+		if at, has := timerange.TimeOf(v.repairSince([]*Output{o})); has {
+			return at
+		}
+		return timerange.Beginning
+	}
+	for _, output := range outputs {
+		if slices.ContainsFunc(outputs, func(other *Output) bool { return from(other) < from(output) }) {
+			output.Notes = append(output.Notes, "the repair leaves it out, because it needs a later --since: verify it again afterwards, with --only "+output.Name)
+			continue
+		}
+		chosen = append(chosen, output)
+	}
+	return chosen
 }
 
 // withSameCode returns the equal outputs whose open windows have results of the user's code that also leads to some outputs that differ.

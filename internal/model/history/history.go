@@ -27,7 +27,7 @@ type Extent struct {
 	Missing []string
 	// IsEdited says that one of these parts is a file that is still there in another version, so it need not be old.
 	IsEdited bool
-	// GoneUntil is the latest time that these parts can have, in milliseconds since 1970; 0: it is not known.
+	// GoneUntil is the latest time that the other parts can have, in milliseconds since 1970; 0: it is not known.
 	GoneUntil int64
 	// Removed has a clause for each file that a spout would not read after a reset, not even in an edited version.
 	Removed []string

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/sql/lockstep"
 	"github.com/gstorm/gstorm/internal/value/errorclass"
 )
@@ -46,6 +47,8 @@ type Component struct {
 	Consumers map[string][]Consumer
 	// Typed are its inputs that have typed fields.
 	Typed []TypedInput
+	// Floor is set for a sink or view that refuses the results before a time, because their state lacks input.
+	Floor *timerange.Floor
 	// Table has the task for each key group. Its length is KeyGroups.
 	Table []int
 	// Hidden is set for the components that WithRebuild has added.

@@ -106,6 +106,12 @@ type Exit struct {
 	Range *timerange.Range `json:"range,omitempty"`
 }
 
+// Corrects reports whether a sink is still to get the row of each key from the plan's rebuild.
+func (p *Plan) Corrects(sink string) bool {
+	isReplaying := p.Rebuild != nil && p.Rebuild.Progress.Phase == Replaying
+	return isReplaying && slices.ContainsFunc(p.Rebuild.Exits, func(e Exit) bool { return e.To == sink && e.Upserts })
+}
+
 // StaleKey returns the key under which a gate stores that a view has a row of the former version.
 func StaleKey(key string) string { return `["stale",` + key + "]" }
 

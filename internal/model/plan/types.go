@@ -101,6 +101,14 @@ func (c *Component) TypedInput(from, stream string) *TypedInput {
 
 // Converter returns what converts the tuples of a source for the component; nil if they need no conversion.
 func (c *Component) Converter(source *gstorm.Source) *typed.Converter {
+	converter := c.converterOfTypes(source)
+	if c.Floor != nil {
+		return converter.WithGuard(c.Floor.Field, c.Floor.Check)
+	}
+	return converter
+}
+
+func (c *Component) converterOfTypes(source *gstorm.Source) *typed.Converter {
 	in := c.TypedInput(source.Component, source.Stream)
 	if in == nil {
 		return nil

@@ -1,6 +1,6 @@
 // Package timerange decides which rows of a table a rebuild writes and deletes, by a time in each row. It is pure.
 //
-// A history with gaps has usually lost its beginning, and nothing in it says how much. So the rows with the earliest time that it gives may be
+// A history with gaps has usually lost its beginning. Unless its source knows how much, the rows with the earliest time that it gives may be
 // computed from a part of their input, and rows before that time can't be computed at all.
 package timerange
 
@@ -158,11 +158,7 @@ func (c Column) Bound(at int64) *history.Bound {
 
 // After returns the lowest value of the column that belongs to a later period than a time of a row.
 func (c Column) After(at int64) *history.Bound {
-	zone, err := time.LoadLocation(c.Zone)
-	if err != nil || c.IsDate {
-		zone = time.UTC
-	}
-	next := time.UnixMilli(at).In(zone)
+	next := time.UnixMilli(at).In(c.location())
 	switch months := map[string]int{"month": 1, "quarter": 3, "year": 12}[c.Period.Calendar]; {
 	case months > 0:
 		next = next.AddDate(0, months, 0)
@@ -172,6 +168,15 @@ func (c Column) After(at int64) *history.Bound {
 		next = next.Add(max(c.Period.Length, time.Millisecond))
 	}
 	return c.Bound(next.UnixMilli())
+}
+
+// location returns the zone in which the periods of the column begin.
+func (c Column) location() *time.Location {
+	zone, err := time.LoadLocation(c.Zone)
+	if err != nil || c.IsDate {
+		return time.UTC
+	}
+	return zone
 }
 
 // Rows returns a phrase for the rows from a time on.

@@ -16,7 +16,16 @@ import (
 )
 
 // Converter converts the typed fields of the tuples of one stream for one bolt. Any goroutine may use it.
-type Converter struct{ fields []field }
+type Converter struct {
+	fields []field
+	guard  *guard // nil: it has none
+}
+
+// guard refuses tuples by the value of one field.
+type guard struct {
+	name  string
+	check func(value any) error
+}
 
 // field is a typed field.
 type field struct {
@@ -59,9 +68,24 @@ func (c *Converter) KeepOffsets() {
 	}
 }
 
+// WithGuard returns a converter that also refuses the tuples for whose value of a field check has an error. c may be nil.
+func (c *Converter) WithGuard(name string, check func(value any) error) *Converter {
+	guarded := &Converter{guard: &guard{name, check}}
+	if c != nil {
+		guarded.fields = c.fields
+	}
+	return guarded
+}
+
 // Tuple converts a tuple. The memory of its values is not changed, because other tasks share it, and untyped values keep their bytes. After
-// an error, which is an *Error unless the tuple is damaged, the tuple has the values that it had.
+// an error, which is an *Error unless the tuple is damaged or a guard has refused it, the tuple has the values that it had.
 func (c *Converter) Tuple(t *gstorm.Tuple) error {
+	if c.guard != nil {
+		value, _ := new(*t).Value(c.guard.name) // a tuple without the field passes
+		if err := c.guard.check(value); err != nil {
+			return err
+		}
+	}
 	if t.JSON != nil {
 		text, err := c.text(t.JSON)
 		if err == nil {
@@ -85,7 +109,7 @@ func (c *Converter) Tuple(t *gstorm.Tuple) error {
 
 // Check returns the error of Tuple, and changes nothing.
 func (c *Converter) Check(t *gstorm.Tuple) error {
-	if t.Values == nil {
+	if t.Values == nil || c.guard != nil {
 		return c.Tuple(new(*t))
 	}
 	for i := c.firstToConvert(t.Values); i < len(c.fields) && c.fields[i].at < len(t.Values); i++ {
@@ -97,7 +121,9 @@ func (c *Converter) Check(t *gstorm.Tuple) error {
 }
 
 // IsCanonical reports whether the values of a tuple need no change. It may say no to some that need none.
-func (c *Converter) IsCanonical(values []any) bool { return c.firstToConvert(values) == len(c.fields) }
+func (c *Converter) IsCanonical(values []any) bool {
+	return c.guard == nil && c.firstToConvert(values) == len(c.fields)
+}
 
 // firstToConvert returns the index of the first typed field that may need a change, or the number of typed fields.
 func (c *Converter) firstToConvert(values []any) int {
@@ -246,5 +272,5 @@ func (c *Converter) OfKeys() *Converter {
 	for i := range keys {
 		keys[i].form.KeepsOffset = false
 	}
-	return &Converter{keys}
+	return &Converter{fields: keys}
 }

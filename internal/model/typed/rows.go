@@ -19,8 +19,11 @@ func (c *Converter) IsCanonicalRow(row []byte) bool {
 }
 
 // Rows converts packed rows. It returns them as they are if none changes, and otherwise a copy. It returns false if a value does not fit its
-// type, or is no packed.Field.Scalar. The caller then has to use Tuple for each row.
+// type or is no packed.Field.Scalar, and with a guard. The caller then has to use Tuple for each row.
 func (c *Converter) Rows(rows packed.Rows) (_ packed.Rows, ok bool) {
+	if c.guard != nil {
+		return rows, false
+	}
 	var converted packed.Block
 	canonical := 0 // the number of rows before the first one that changes
 	for rest := rows; rest.More(); {

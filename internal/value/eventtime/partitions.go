@@ -19,6 +19,9 @@ type Files interface {
 	TimeOf(values []any) (at int64, ok bool)
 	// Enter says that the next tuples are from a file. others is the lowest bound of the other files that have rows left.
 	Enter(name string, others int64)
+	// Latest returns the latest event time that was emitted from a file, also by earlier runs; 0: there is none. The name is that of Enter,
+	// of a partition, or "" if the spout has given neither.
+	Latest(name string) int64
 	// Replay calls emit, which emits a failed tuple of any file again.
 	Replay(emit func())
 	// Forget discards the watermark of a file that will never be read again.

@@ -1,0 +1,64 @@
+package timerange
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/value/packed"
+)
+
+// This file decides about a history whose source knows until when it is gone.
+
+// mostEast is the largest offset of a zone from UTC.
+const mostEast = 14 * time.Hour
+
+// firstSafe returns the time from which no period has input up to goneUntil. Only a window is sure to have an instant as its time: a date
+// or a truncated time can be that of a zone in which the period begins earlier.
+func (c Column) firstSafe(goneUntil int64) int64 {
+	if isOfWindow := !c.IsDate && (c.IsEnd || c.Field == "window_start"); isOfWindow {
+		return goneUntil + 1
+	}
+	return goneUntil + 1 + mostEast.Milliseconds()
+}
+
+// IsWholeAfter reports whether no row of the range can have input up to a time.
+func (r *Range) IsWholeAfter(goneUntil int64) bool { return r.Begun >= r.firstSafe(goneUntil) }
+
+// FirstAfter returns the earliest --since whose range begins after a time.
+func (c Column) FirstAfter(goneUntil int64) *history.Bound {
+	begun := c.Period.begin(time.UnixMilli(goneUntil).In(c.location())).UnixMilli()
+	if slides := c.Period.Step > 0 && c.Period.Step < c.Period.Length; slides { // the last window that has it counts
+		begun = goneUntil
+	}
+	return c.After(begun)
+}
+
+// Floor is the time before which the state of a result lacks input, since a rebuild from a history with gaps. The target has the right rows
+// of that time, and a new result for one of them would be computed from a part of its input. Descriptions of state store it.
+type Floor struct {
+	Column
+	From int64 `json:"from"`
+}
+
+// Floor returns the floor after a rebuild of the range. goneUntil is 0 unless it is known for all gaps.
+func (r *Range) Floor(goneUntil int64) *Floor {
+	if goneUntil == 0 || r.IsEnd {
+		return &Floor{r.Column, r.From}
+	}
+	from := r.firstSafe(goneUntil)
+	if isOfDays := r.Period.Calendar != "" && r.IsDate; isOfDays { // no row has a time in between
+		from, _ = TimeOf(r.FirstAfter(from - 1).Value) // it is a time
+	}
+	return &Floor{r.Column, min(r.From, from)}
+}
+
+// Check returns an error if a value of the column is before the floor.
+func (f *Floor) Check(value any) error {
+	value = packed.Portable(value)
+	if at, hasTime := TimeOf(value); !hasTime || at >= f.From {
+		return nil
+	}
+	return fmt.Errorf("the result for %s %v is not written, because it lacks input that was gone at the last rebuild, and would replace a whole row. "+
+		"Correct that row by hand and drop this dead letter, or restore the input and rebuild again", f.Field, value)
+}
