@@ -53,6 +53,7 @@ func (f *followed) editedBy(e *entry, candidates []*followedFile) *followedFile 
 	for _, s := range candidates {
 		var isEdited bool
 		switch isMissing := s.entry == nil && (s.tail == nil || s.tail.isUnlinked()); {
+		case s.isTombstone() && s.isTruncatedLog(): // the next one can have the same banner
 		case s.isTombstone():
 			isEdited = s.mayBeNamed(e) && (f.beginsLike(e, s) || f.isUpload(e) && f.resembles(e, s))
 		case isMissing && isRotated:

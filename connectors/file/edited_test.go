@@ -348,6 +348,19 @@ func TestAFileMayBeCopiedBackSlowly(t *testing.T) {
 	})
 }
 
+func TestALogMayBeFetchedAgainInPlace(t *testing.T) {
+	rotate(t, rotator{tasks: 1, lines: 40, state: true}, "app.log", func(r *rotator) {
+		r.log()
+		r.readAll()
+		text := r.text("app.log")
+		r.must(os.Chtimes(write(t, r.dir, "app.log", text[:2000]), time.Time{}, time.Now()))
+		r.read(3*stillPolls, r.lines)
+		add(t, r.path("app.log"), text[2000:])
+		r.log()
+		r.finish()
+	})
+}
+
 func TestANewLogMayBeginLikeOneThatIsGone(t *testing.T) {
 	rotate(t, rotator{tasks: 1, lines: 3, state: true}, "app.log", func(r *rotator) {
 		for range 3 {

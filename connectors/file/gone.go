@@ -22,6 +22,9 @@ const tombstonePrefix = "file gone "
 // mostTombstones is how many files that are gone a task remembers. Each takes about 400 bytes of its state.
 const mostTombstones = 10_000
 
+// longestCopy is for how long a truncated log that begins as before is taken for a copy in progress. It may only have the same banner.
+const longestCopy = 10 * time.Minute
+
 // tombstones has the files of a task that are gone.
 type tombstones struct {
 	files []*followedFile // oldest first
@@ -30,6 +33,9 @@ type tombstones struct {
 
 // isTombstone reports whether the file was gone at the last look.
 func (p followedPlace) isTombstone() bool { return p.GoneAt != 0 }
+
+// isTruncatedLog reports whether the file is a log that has lost its content. That returns if the log is being copied again, as by scp.
+func (p followedPlace) isTruncatedLog() bool { return p.Inode == 0 && logname.IsLog(p.Name) }
 
 func (t *tombstones) add(s *followedFile) {
 	if t.byKey == nil {
@@ -58,9 +64,9 @@ func (f *followed) setFiles(stored []*followedFile) {
 	}
 }
 
-// bury stores a tombstone for a file that is gone. A log that was truncated can't return, and is only counted.
+// bury stores a tombstone for a file that is gone. A short log that was truncated is only counted, because the next one can equal it by chance.
 func (f *followed) bury(p followedPlace) {
-	if isTruncatedLog := p.Inode == 0 && logname.IsLog(p.Name); isTruncatedLog || p.Fingerprint.Length <= 0 {
+	if p.isTruncatedLog() && !p.Fingerprint.strong() || p.Fingerprint.Length <= 0 {
 		f.forgotten.add(p.Name, p.Line, p.Latest)
 		return
 	}
@@ -191,6 +197,9 @@ func (f *followed) isReturning(e *entry) bool {
 	}
 	return slices.ContainsFunc(slices.Concat(f.gone.byKey[e.key], f.files), func(s *followedFile) bool {
 		if hasLeft := s.Key == e.key && s.entry == nil; !hasLeft || !s.mayBeNamed(e) {
+			return false
+		}
+		if s.isTombstone() && s.isTruncatedLog() && time.Since(time.Unix(0, s.GoneAt)) > longestCopy {
 			return false
 		}
 		if mayBeRotatedLog := s.tail != nil && !f.isUpload(e); mayBeRotatedLog {
