@@ -102,6 +102,11 @@ func TestPostgres(t *testing.T) {
 		if got := next(begin(read, nil), true); !strings.Contains(got, "its sequence has gone back") {
 			t.Errorf("after a restart of the sequence: %s", got)
 		}
+		run(t, conn, "INSERT INTO restarted (text) VALUES ('w'), ('x'), ('y'), ('z')")
+		if got := next(begin(read, nil), true); !strings.Contains(got, "gone back") {
+			t.Errorf("after the sequence has passed the offset again: %s", got)
+		}
+		run(t, conn, "TRUNCATE restarted RESTART IDENTITY")
 		accepting := begin(read, gstorm.Config{gstorm.AcceptLoss: true})
 		next(accepting, true)
 		run(t, conn, "INSERT INTO restarted (text) VALUES ('d')")
@@ -109,6 +114,8 @@ func TestPostgres(t *testing.T) {
 			t.Errorf("with --accept-loss: %s", got)
 		}
 	})
+	t.Run("a restore is a gap", func(t *testing.T) { testRestoredTable(t, conn, at(s.Address)) })
+	t.Run("rows wait only for their own writers", func(t *testing.T) { testOtherWriter(t, conn, at(s.Address)) })
 	t.Run("sink by the kit", func(t *testing.T) {
 		connectortest.Sink(t, func(t *testing.T) connectortest.Target {
 			run(t, conn, fmt.Sprintf(`CREATE TABLE %s (value text, n bigserial)`, quote(t.Name())))

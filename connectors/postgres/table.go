@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,7 +18,9 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/connectors/postgres/internal/highwater"
 	"github.com/gstorm/gstorm/connectors/postgres/internal/horizon"
+	past "github.com/gstorm/gstorm/internal/model/history"
 )
 
 const (
@@ -53,7 +56,10 @@ type table struct {
 
 	task          *gstorm.TaskContext
 	sequence      string // of the key; "": it has none
-	warnedOfLower bool   // see checkSequence
+	highWater     highwater.Mark
+	warnedOfLower bool      // see checkSequence
+	isMarkChecked bool      // see checkMark; in this connection
+	warnAt        time.Time // see warnOfBlockers; zero: no row waits
 
 	offset groupOffset
 
@@ -70,7 +76,7 @@ func (t *table) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 		return broker.Permanent(errors.New("only one task can read a table: set the component's parallelism to 1"))
 	}
 	disconnect(t.reader)
-	t.task = task
+	t.task, t.isMarkChecked = task, false
 	var err error
 	if t.reader, err = connect(ctx, t.values.Text("url")); err != nil {
 		return err
@@ -110,7 +116,9 @@ func (t *table) Seek(positions map[string]json.RawMessage) (err error) {
 // checkKey returns an error if rows could be skipped, because keys do not grow in the order in which they are taken.
 func (t *table) checkKey(ctx context.Context) error {
 	name, key := t.values.Text("table"), t.values.Text("key")
-	found, err := one(ctx, t.reader, `SELECT a.atttypid = 'uuid'::regtype, pg_get_expr(d.adbin, d.adrelid), s.seqrelid::regclass, s.seqcache > 1, s.seqincrement < 0 OR s.seqcycle
+	found, err := one(ctx, t.reader, `SELECT a.atttypid = 'uuid'::regtype, pg_get_expr(d.adbin, d.adrelid), s.seqrelid::regclass, s.seqcache > 1, s.seqincrement < 0 OR s.seqcycle,
+			format_type(a.atttypid, a.atttypmod) ||
+			coalesce((SELECT format(' COLLATE %s.%I', collnamespace::regnamespace, collname) FROM pg_collation WHERE oid = a.attcollation), '')
 		FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
 		LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
 		LEFT JOIN pg_sequence s ON s.seqrelid = pg_get_serial_sequence(a.attrelid::regclass::text, a.attname)::regclass
@@ -132,7 +140,7 @@ func (t *table) checkKey(ctx context.Context) error {
 			why = unorderedUUIDs
 		}
 	}
-	t.sequence = string(found[2])
+	t.sequence, t.highWater.KeyType = string(found[2]), string(found[5])
 	return t.refuse(why)
 }
 
@@ -166,6 +174,7 @@ func (t *table) begin(ctx context.Context, task *gstorm.TaskContext) (err error)
 	if err := t.offset.claim(ctx, t.reader, fmt.Sprintf("table %s by %s", name[0], t.values.Text("key"))); err != nil {
 		return err
 	}
+	t.highWater.Group = t.offset.group
 	if !t.sought {
 		padded, err := paddedColumns(ctx, t.reader, quote(t.values.Text("table")))
 		if err != nil {
@@ -245,6 +254,9 @@ func (t *table) Receive(ctx context.Context) ([]broker.Message, error) {
 				return nil, err
 			}
 		}
+		if err := t.checkMark(ctx, highest); err != nil {
+			return nil, err
+		}
 		if !t.loaded && (t.advanced || highest == t.complete || highest == "") {
 			t.loaded = true
 			return []broker.Message{{Loaded: true}}, nil
@@ -252,17 +264,73 @@ func (t *table) Receive(ctx context.Context) ([]broker.Message, error) {
 		if highest == t.complete || highest == "" {
 			return nil, broker.Wait(ctx, t.values.Duration("every"))
 		}
-		writing, err := horizon.Writers(ctx, t.reader)
-		if err != nil {
-			return nil, explain(err)
+		if err := t.advance(ctx, highest); err != nil || t.last == t.complete {
+			return nil, err
 		}
-		complete := t.Look(highest, writing)
-		if complete == "" || complete == t.complete {
-			return nil, broker.Wait(ctx, min(soon, t.values.Duration("every")))
-		}
-		t.complete, t.advanced = complete, true
 	}
 	return t.read(ctx)
+}
+
+// advance raises complete towards the highest key, or else waits a moment for the transactions that can still add a lower one.
+func (t *table) advance(ctx context.Context, highest string) error {
+	writing, err := t.writers(ctx)
+	if err != nil {
+		return explain(err)
+	}
+	complete := t.Look(highest, writing)
+	if complete == "" || complete == t.complete {
+		t.warnOfBlockers(ctx)
+		return broker.Wait(ctx, min(soon, t.values.Duration("every")))
+	}
+	storeMark := t.highWater.Raise
+	if startsOver := t.last == ""; startsOver {
+		storeMark = t.highWater.Set
+	}
+	if err := storeMark(ctx, t.reader, complete); err != nil {
+		return explain(err)
+	}
+	t.complete, t.advanced, t.warnAt = complete, true, time.Time{}
+	return nil
+}
+
+// writers returns the transactions that may have taken a key. One without a sequence can stem from any other table.
+func (t *table) writers(ctx context.Context) ([]string, error) {
+	if t.sequence == "" {
+		return horizon.Writers(ctx, t.reader)
+	}
+	return horizon.WritersOf(ctx, t.reader, quote(t.values.Text("table")), t.sequence)
+}
+
+// warnOfBlockers names the transactions that new rows have long waited for.
+func (t *table) warnOfBlockers(ctx context.Context) {
+	const patience, interval = 10 * time.Second, 5 * time.Minute
+	if t.warnAt.IsZero() {
+		t.warnAt = time.Now().Add(patience)
+	}
+	if time.Now().Before(t.warnAt) {
+		return
+	}
+	t.warnAt = time.Now().Add(interval)
+	blockers, _ := t.Blockers(ctx, t.reader) // the next poll reports an error
+	t.task.Logger.Warn("new rows wait for an open transaction, because it could still add a row with a lower key", "table", t.values.Text("table"), "transactions", strings.Join(blockers, "; "))
+}
+
+// checkMark returns an error if the high-water mark is below the offset, unless the user accepts that. It asks once for each connection,
+// and before new rows.
+func (t *table) checkMark(ctx context.Context, highest string) error {
+	if isIdle := t.isMarkChecked && highest == t.complete; isIdle || t.last == "" {
+		return nil
+	}
+	lower, err := t.highWater.Below(ctx, t.reader, t.last)
+	if t.isMarkChecked = err == nil; lower == "" {
+		return explain(err)
+	}
+	what := fmt.Sprintf("table %s was read up to the key %s, and the database has gone back to a time when that was %s, as after a restore: "+
+		"the rows in between can't be told from those that were read", t.values.Text("table"), t.last, lower)
+	if err := t.task.Missing(what); err != nil {
+		return broker.Permanent(past.Changed(err))
+	}
+	return explain(t.highWater.Set(ctx, t.reader, t.last))
 }
 
 // checkSequence returns an error if new rows get keys that the offset has passed. If the user accepts that, the spout continues after the
@@ -290,7 +358,7 @@ func (t *table) checkSequence(ctx context.Context, highest string) (rewound bool
 		return false, nil
 	}
 	if err := t.task.Missing(what + ", and its sequence has gone back below that, as after a restore or RESTART IDENTITY: the rows that were added since can't be told from those that were read"); err != nil {
-		return false, broker.Permanent(err)
+		return false, errors.Join(broker.Permanent(past.Changed(err)), t.highWater.Set(ctx, t.reader, cmp.Or(highest, "0"))) // the gap has to outlast a sequence that passes the offset again
 	}
 	t.last, t.complete, t.Horizon, t.mark = highest, highest, horizon.Horizon{}, t.task.Commits
 	t.mu.Lock()

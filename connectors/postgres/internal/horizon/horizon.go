@@ -4,6 +4,7 @@ package horizon
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -45,15 +46,45 @@ func anyOf(earlier, now []string) bool {
 	return slices.ContainsFunc(now, func(w string) bool { return w == prepared || slices.Contains(earlier, w) })
 }
 
+// writeLocks selects the locks l of the transactions that write to a table of the database, or have taken a value of a sequence.
+const writeLocks = `pg_locks l JOIN pg_class c ON c.oid = l.relation JOIN pg_database d ON d.oid = l.database
+	WHERE l.mode = 'RowExclusiveLock' AND c.relkind IN ('r', 'p', 'S') AND d.datname = current_database()`
+
 // Writers returns the transactions that write to a table of the database, or have taken a value of a sequence.
 func Writers(ctx context.Context, conn *pgconn.PgConn) (names []string, err error) {
-	result := conn.ExecParams(ctx, `SELECT DISTINCT CASE WHEN l.pid IS NULL THEN $1 ELSE l.virtualtransaction END
-		FROM pg_locks l JOIN pg_class c ON c.oid = l.relation JOIN pg_database d ON d.oid = l.database
-		WHERE l.mode = 'RowExclusiveLock' AND c.relkind IN ('r', 'p', 'S') AND d.datname = current_database()`, [][]byte{[]byte(prepared)}, nil, nil, nil).Read()
-	for _, row := range result.Rows {
-		names = append(names, string(row[0]))
+	return texts(ctx, conn, "SELECT DISTINCT "+writerName+" FROM "+writeLocks, prepared)
+}
+
+// writerName is the name of the transaction of a lock l. The first parameter is prepared.
+const writerName = "CASE WHEN l.pid IS NULL THEN $1 ELSE l.virtualtransaction END"
+
+// WritersOf is Writers for one table, with its partitions, and the sequence from which it takes its keys.
+func WritersOf(ctx context.Context, conn *pgconn.PgConn, table, sequence string) (names []string, err error) {
+	return texts(ctx, conn, `WITH RECURSIVE own(oid) AS (SELECT unnest(ARRAY[$2::regclass::oid, $3::regclass::oid]) UNION SELECT inhrelid FROM pg_inherits JOIN own ON inhparent = own.oid)
+		SELECT DISTINCT `+writerName+" FROM "+writeLocks+" AND l.relation IN (SELECT oid FROM own)", prepared, table, sequence)
+}
+
+// Blockers describes the transactions for which the horizon waits, for people.
+func (h *Horizon) Blockers(ctx context.Context, conn *pgconn.PgConn) ([]string, error) {
+	described, err := texts(ctx, conn, `SELECT DISTINCT concat_ws(' ', 'process', a.pid, 'of', a.usename, nullif(a.application_name, ''), 'since ' || date_trunc('second', a.xact_start))
+		FROM pg_locks l JOIN pg_stat_activity a ON a.pid = l.pid WHERE l.virtualtransaction = ANY (string_to_array($1, ' '))`, strings.Join(h.writers, " "))
+	if described == nil && err == nil {
+		described = []string{"a prepared transaction"}
 	}
-	return names, result.Err
+	return described, err
+}
+
+// texts returns the first column of a query.
+func texts(ctx context.Context, conn *pgconn.PgConn, sql string, parameters ...string) (column []string, err error) {
+	var values [][]byte
+	for _, parameter := range parameters {
+		values = append(values, []byte(parameter))
+	}
+	result := conn.ExecParams(ctx, sql, values, nil, nil, nil).Read()
+	for _, row := range result.Rows {
+		column = append(column, string(row[0]))
+	}
+	return column, result.Err
 }
 
 // Await waits until the present writers have ended, and asks for them at an interval.
