@@ -122,12 +122,33 @@ func (s keySet) Add(ctx context.Context, keys [][]any) error {
 		}
 		values = append(values, stored...)
 	}
+	// A savepoint spares a commit for each statement. Unlike the sink's transaction, it does not lock the file.
+	if _, err := s.execAnywhere(ctx, "SAVEPOINT fill"); err != nil {
+		return explain(err)
+	}
 	width := len(s.columns)
-	row := ",(?" + strings.Repeat(",?", width-1) + ")"
-	for part := range slices.Chunk(values, max(valuesInStatement/width, 1)*width) {
-		rows := strings.Repeat(row, len(part)/width)[1:]
-		if _, err := s.execAnywhere(ctx, "INSERT INTO temp."+s.name+" VALUES "+rows, part...); err != nil {
-			return explain(err)
+	rowsAtOnce := max(valuesInStatement/width, 1)
+	inFullStatements := len(keys) / rowsAtOnce * rowsAtOnce * width
+	err := cmp.Or(s.insert(ctx, rowsAtOnce, values[:inFullStatements]), s.insert(ctx, 1, values[inFullStatements:]))
+	_, released := s.execAnywhere(ctx, "RELEASE fill")
+	return explain(cmp.Or(err, released))
+}
+
+// insert adds the values of rows to the set, with a statement for some rows each.
+func (s keySet) insert(ctx context.Context, rows int, values []any) error {
+	prepare := s.db.PrepareContext
+	if s.tx != nil { // see execAnywhere
+		prepare = s.tx.PrepareContext
+	}
+	row := ",(?" + strings.Repeat(",?", len(s.columns)-1) + ")"
+	statement, err := prepare(ctx, "INSERT INTO temp."+s.name+" VALUES "+strings.Repeat(row, rows)[1:])
+	if err != nil {
+		return err
+	}
+	defer func() { _ = statement.Close() }() // the inserts have their own errors
+	for part := range slices.Chunk(values, rows*len(s.columns)) {
+		if _, err := statement.ExecContext(ctx, part...); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -235,7 +235,11 @@ func (t *comparison) compare(ctx context.Context, from *history.Bound) (err erro
 	if len(t.table.Key) == 0 {
 		return t.compareCounts(ctx, inRange)
 	}
-	return t.compareByKey(ctx, inRange)
+	others, err := t.compareByKey(ctx)
+	if hasNoExtraRow := others == 0; err != nil || hasNoExtraRow {
+		return err
+	}
+	return t.findExtra(ctx, inRange)
 }
 
 // texts returns an expression for each column of the rows with some name.
@@ -246,30 +250,49 @@ func (t *comparison) texts(alias string) (texts []string) {
 	return texts
 }
 
-func (t *comparison) compareByKey(ctx context.Context, inRange string) error {
-	own, table := t.rows.Names()
-	wanted, had, width := t.texts("w"), t.texts("t"), len(t.columns)
-	var same, differs []string
+// sameKey returns the condition that joins the set, under the name w, with the table, under the name t.
+func (t *comparison) sameKey() string {
+	var same []string
 	for _, name := range t.table.Key {
 		same = append(same, fmt.Sprintf("t.%s = w.%[1]s", t.rows.Column(name)))
 	}
+	return strings.Join(same, " AND ")
+}
+
+// compareByKey finds the missing and the different rows, and returns how many other rows the table has. One statement does both, so that
+// the count is of the same moment.
+func (t *comparison) compareByKey(ctx context.Context) (others int64, err error) {
+	own, table := t.rows.Names()
+	wanted, had, width := t.texts("w"), t.texts("t"), len(t.columns)
+	var differs []string
 	for i := range t.columns {
 		differs = append(differs, fmt.Sprintf("coalesce(%s <> %s, %[1]s IS NOT NULL OR %[2]s IS NOT NULL)", wanted[i], had[i]))
 	}
-	key, on := t.rows.Column(t.table.Key[0]), strings.Join(same, " AND ")
-	others := fmt.Sprintf("SELECT %s, %s, %s FROM %s w LEFT JOIN %s t ON %s WHERE t.%s IS NULL OR %s",
-		strings.Join(wanted, ", "), strings.Join(had, ", "), t.rows.Text("t."+key), own, table, on, key, strings.Join(differs, " OR "))
-	err := t.rows.Query(ctx, others, func(texts [][]byte) {
-		if isMissing := texts[2*width] == nil; isMissing {
+	key := "t." + t.rows.Column(t.table.Key[0])
+	differences := fmt.Sprintf("SELECT %s, %s, %s, NULL FROM %s w LEFT JOIN %s t ON %s WHERE %s IS NULL OR %s",
+		strings.Join(wanted, ", "), strings.Join(had, ", "), t.rows.Text(key), own, table, t.sameKey(), key, strings.Join(differs, " OR "))
+	count := fmt.Sprintf("SELECT %s%s FROM %s", strings.Repeat("NULL, ", 2*width+1), t.rows.Text("count(*)"), table)
+	others = int64(len(t.rows.refused)) - t.rows.count
+	err = t.rows.Query(ctx, differences+" UNION ALL "+count, func(texts [][]byte) {
+		switch counted, isMissing := texts[2*width+1], texts[2*width] == nil; {
+		case counted != nil:
+			rows, _ := strconv.ParseInt(string(counted), 10, 64) // it is a count
+			others += rows
+		case isMissing:
+			others++
 			t.found.Add(rowOf(texts[:width]), nil)
-		} else {
+		default:
 			t.found.Add(rowOf(texts[:width]), rowOf(texts[width:2*width]))
 		}
 	})
-	if err != nil {
-		return err
-	}
-	extra := fmt.Sprintf("SELECT %s FROM %s t LEFT JOIN %s w ON %s WHERE w.%s IS NULL AND %s", strings.Join(had, ", "), table, own, on, key, inRange)
+	return others, err
+}
+
+// findExtra finds the rows whose keys the set lacks. That takes longer than compareByKey, because the set has no index.
+func (t *comparison) findExtra(ctx context.Context, inRange string) error {
+	own, table := t.rows.Names()
+	extra := fmt.Sprintf("SELECT %s FROM %s t LEFT JOIN %s w ON %s WHERE w.%s IS NULL AND %s",
+		strings.Join(t.texts("t"), ", "), table, own, t.sameKey(), t.rows.Column(t.table.Key[0]), inRange)
 	return t.rows.Query(ctx, extra, func(texts [][]byte) { t.found.Add(nil, rowOf(texts)) })
 }
 

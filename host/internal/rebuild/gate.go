@@ -252,10 +252,7 @@ func (g *gate) deleteObsolete(now int64, add func(state.Change)) {
 
 // SaveState implements gstorm.Keeper.
 func (g *gate) SaveState(put func(key string, value json.RawMessage)) error {
-	if g.rebuild.plan.Compares { // its checkpoints are not stored
-		put = nil
-	}
-	if !g.isEarliestStored && put != nil {
+	if !g.isEarliestStored {
 		g.isEarliestStored = true
 		put(earliestKey, strconv.AppendInt(nil, g.earliest, 10))
 	}

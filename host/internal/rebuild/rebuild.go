@@ -97,6 +97,7 @@ func (r *Rebuild) Relay(t *task.Task, newBolt func(*plan.Component) (gstorm.Bolt
 	case plan.Gate:
 		exit := r.plan.Exits[hidden.Edge]
 		g := newGate(exit, r.env.Plan.Visible().Component(exit.To))
+		g.rows.volatile = r.plan.Compares
 		r.gates = append(r.gates, g)
 		run := g.init(r, t, exit.Edge, g)
 		g.types = g.sink.KeyConverter(g.source)

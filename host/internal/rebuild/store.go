@@ -3,6 +3,7 @@ package rebuild
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/spill"
@@ -21,6 +22,7 @@ type store struct {
 	space    *spill.Space      // nil: it does not spill
 	cursor   []byte            // where take continues on disk
 	resident int64
+	volatile bool // no checkpoint stores it, so it notes no changes
 }
 
 type entry struct {
@@ -49,12 +51,14 @@ func (s *store) get(key string) []byte {
 func (s *store) put(key, value []byte) {
 	e := s.entries[string(key)]
 	if e == nil {
-		s.forget(string(key))
+		if s.space.Used() {
+			spill.Check(s.space.Delete(key))
+		}
 		e = s.add(string(key), nil)
 	}
 	s.resident += int64(len(value) - len(e.value))
 	e.value = append(e.value[:0], value...)
-	if !e.changed {
+	if !e.changed && !s.volatile {
 		e.changed = true
 		s.changed[string(key)] = e
 	}
@@ -69,7 +73,9 @@ func (s *store) add(key string, value []byte) *entry {
 
 func (s *store) remove(key string) {
 	s.forget(key)
-	s.changed[key] = nil
+	if !s.volatile {
+		s.changed[key] = nil
+	}
 }
 
 // forget removes a key without a change for the checkpoint.
@@ -113,18 +119,12 @@ func (s *store) take(most int, visit func(key string, value []byte)) (more bool)
 	return most == 0
 }
 
-// save is gstorm.Keeper.SaveState. With a nil put it only lets the changes spill.
+// save is gstorm.Keeper.SaveState.
 func (s *store) save(put func(key string, value json.RawMessage)) {
 	for key, e := range s.changed {
-		if e != nil {
-			e.changed = false
-		}
-		if put == nil {
-			continue
-		}
 		var text json.RawMessage
 		if e != nil {
-			text = base64text.Append(nil, e.value)
+			e.changed, text = false, base64text.Append(nil, e.value)
 		}
 		put(s.prefix+key+"]", text)
 	}
@@ -153,20 +153,29 @@ func (s *store) sizes() (all, pending int64) {
 
 // evict is spill.Holder.Evict. Changes stay in memory until a checkpoint has them.
 func (s *store) evict(share float64) error {
-	goal := s.resident - int64(share*float64(s.resident))
+	type evicted struct {
+		key   string
+		value []byte
+	}
+	var chosen []evicted
+	left := int64(share * float64(s.resident))
 	for key, e := range s.entries {
-		if s.resident <= goal {
+		if left <= 0 {
 			break
 		}
-		if e.changed {
-			continue
+		if !e.changed {
+			chosen = append(chosen, evicted{key, e.value})
+			left -= int64(entryBytes + len(key) + len(e.value))
 		}
-		if err := s.space.Set([]byte(key), e.value); err != nil {
+	}
+	slices.SortFunc(chosen, func(a, b evicted) int { return strings.Compare(a.key, b.key) }) // the disk takes them faster in its own order
+	for _, e := range chosen {
+		if err := s.space.Set([]byte(e.key), e.value); err != nil {
 			return err
 		}
-		s.forget(key)
-		if key < string(s.cursor) {
-			s.cursor = []byte(key)
+		s.forget(e.key)
+		if e.key < string(s.cursor) {
+			s.cursor = []byte(e.key)
 		}
 	}
 	return nil
