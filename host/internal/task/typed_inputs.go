@@ -1,6 +1,7 @@
 package task
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 
@@ -45,14 +46,18 @@ type typedSources struct {
 	answers *intake.Answers // the task's own may belong to another goroutine
 }
 
-func (s *typedSources) of(c *plan.Component, source *gstorm.Source) *typedSource {
+func (s *typedSources) of(t *Task, source *gstorm.Source) *typedSource {
 	if source == s.last {
 		return s.ofLast
 	}
 	key := sender{source.Component, source.Stream, source.Task}
 	found := s.all[key]
 	if found == nil || !slices.Equal(found.source.Fields, source.Fields) { // a dead letter has the fields of its time
+		c := t.Component
 		found = &typedSource{source: new(*source), converter: c.Converter(source)}
+		if c.Floor != nil {
+			found.converter = found.converter.WithGuard(c.Floor.Field, t.checkFloor)
+		}
 		if in := c.TypedInput(source.Component, source.Stream); in != nil && found.converter != nil {
 			found.source.Types = in.Types
 		}
@@ -65,12 +70,23 @@ func (s *typedSources) of(c *plan.Component, source *gstorm.Source) *typedSource
 	return found
 }
 
+// checkFloor is timerange.Floor.Check, and warns of a result that replaces a row which the last rebuild has left alone.
+func (t *Task) checkFloor(value any) error {
+	floor := t.Component.Floor
+	err := floor.Check(value)
+	if err == nil && floor.IsEarlier(value) {
+		t.WarnOnce("before the range "+t.Component.ID, 0, fmt.Sprintf("the result for %s %v is from before the --since of the last rebuild, and replaces its row as the present job computes it from all its input. "+
+			"If earlier rules or prices should apply to it, make them depend on the time of a row, and rebuild again", floor.Field, packed.Portable(value)))
+	}
+	return err
+}
+
 // ConverterOf returns the converter for the tuples of a source; nil: they need none. The goroutine that takes the task's tuples calls it.
 func (t *Task) ConverterOf(source *gstorm.Source) *typed.Converter {
 	if t.typed == nil {
 		return nil
 	}
-	return t.typed.of(t.Component, source).converter
+	return t.typed.of(t, source).converter
 }
 
 // TakeQueued returns the next batch of the queue with the typed fields of its single tuples converted, or nil if there is none.
@@ -97,7 +113,7 @@ func (t *Task) Convert(batch *transfer.Batch) *transfer.Batch {
 	refused := false
 	for i := range batch.Deliveries {
 		d := &batch.Deliveries[i]
-		from := t.typed.of(t.Component, d.Tuple.Source)
+		from := t.typed.of(t, d.Tuple.Source)
 		if from.converter == nil {
 			continue
 		}
@@ -126,7 +142,7 @@ func (t *Task) ConvertRows(source *gstorm.Source, rows packed.Rows) (_ *gstorm.S
 	if t.ConverterOf(source) == nil {
 		return source, rows, true
 	}
-	from := t.typed.of(t.Component, source)
+	from := t.typed.of(t, source)
 	rows, ok = from.converter.Rows(rows)
 	return from.source, rows, ok
 }
@@ -153,7 +169,7 @@ func (t *Task) ConvertOfRun(tuple *gstorm.Tuple, run acker.Anchor) bool {
 	if t.typed == nil {
 		return true
 	}
-	from := t.typed.of(t.Component, tuple.Source)
+	from := t.typed.of(t, tuple.Source)
 	if from.converter == nil {
 		return true
 	}

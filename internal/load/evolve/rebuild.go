@@ -284,6 +284,28 @@ func (r *rebuilding) begin() {
 		r.checkLetters(id)
 		r.addWatermark(id)
 	}
+	r.warnOfSiblings()
+}
+
+// warnOfSiblings names the outputs that are only rebuilt because they share the last step before a requested one.
+func (r *rebuilding) warnOfSiblings() {
+	isRequested := func(id string) bool { return slices.Contains(r.spec.Names, plan.ShortName(id)) }
+	for _, own := range r.outputs() {
+		if !isRequested(own.To) || r.part(own.From).stateful() {
+			continue
+		}
+		var siblings []string
+		for _, other := range r.outputs() {
+			if !isRequested(other.To) && slices.Contains(r.upstream(other.From), own.From) {
+				siblings = append(siblings, plan.ShortName(other.To))
+			}
+		}
+		if siblings != nil {
+			r.siblings = append(r.siblings, fmt.Sprintf("%s gets its rows directly from %s, so the rebuild includes %s: to rebuild only %[1]s, give it a last step of its own, such as a filter that keeps all rows",
+				plan.ShortName(own.To), own.From, strings.Join(siblings, ", ")))
+		}
+	}
+	r.Warnings = append(r.Warnings, r.siblings...)
 }
 
 // addRows marks the states of a bolt in the branch.

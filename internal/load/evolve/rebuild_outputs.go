@@ -29,10 +29,16 @@ func (r *rebuilding) addExits() {
 		switch {
 		case isRanged:
 			exit.Prunes, exit.View = exit.Prunes && !isNew && result.boundsDeletes, exit.View && result.boundsDeletes
+			if result.hasState {
+				r.part(e.To).Floor = exit.Range.Floor()
+			}
 		case isNew, writesAll && !exit.Upserts:
 			r.Rows = append(r.Rows, Row{State: e.To, Plan: IsFilled, Details: "it gets all results of the history, and nothing in it is deleted"})
 			continue
 		case r.afterWindows(e.From) && !exit.View && !writesAll:
+			if exit.Upserts && r.part(e.To).Kind == sinkKind {
+				r.Warnings = append(r.Warnings, fmt.Sprintf("the rebuild does not correct the closed windows in %s: add --write for all of them, or --since TIME for those from a time on", plan.ShortName(e.To)))
+			}
 			exit = plan.Exit{Edge: e}
 		case exit.Upserts && r.part(e.To).Kind == codeKind && !writesAll: // its side effects may not be idempotent
 			exit, r.spec.Supersedes = plan.Exit{Edge: e}, false
@@ -110,7 +116,7 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 func (r *rebuilding) keepFloors() {
 	for _, o := range r.inv.storedParts(r.parts) {
 		id, isPaired := r.ids[o.ID]
-		if o.Floor == nil || !isPaired {
+		if o.Floor == nil || !isPaired || r.part(id).Floor != nil {
 			continue
 		}
 		keepsState := func(before string) bool {
@@ -155,6 +161,9 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 			period, hasWindows = period.Longer(periodOf(n.of.Implementation.Options)), true
 		}
 	}
+	if isPerEvent { // so that one --since cuts all tables of a job at the same moment
+		zone = r.zoneOfWindows()
+	}
 	written := names(plainOptions(r.part(exit.To).of.Implementation.Options)["fields"])
 	types := stream.Types
 	if len(types) == 0 && r.part(exit.From).Kind == queryKind { // it emits its times as text
@@ -176,6 +185,21 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 		field = end
 	}
 	return &timerange.Column{Field: field, IsDate: kindOf(field) == value.DateKind, IsEnd: field == end, Zone: zone, HasOffset: kindOf(field) != value.TimestampKind, Period: period}
+}
+
+// zoneOfWindows returns the zone that all windows of the version have; "": they have none, or several.
+func (r *rebuilding) zoneOfWindows() string {
+	var zones []string
+	for _, n := range r.parts {
+		if n.Kind == "window" && n.of != nil {
+			zone, _ := n.of.Implementation.Options["zone"].(string)
+			zones = append(zones, zone)
+		}
+	}
+	if zones = slices.Compact(zones); len(zones) != 1 {
+		return ""
+	}
+	return zones[0]
 }
 
 // periodOf returns what a result of the bolt window covers.

@@ -225,16 +225,17 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 	if p.since == "" || exit.Range == nil || !r.hasState || p.rebuild.Compares {
 		return
 	}
-	floor := exit.Range.Floor(missing.end())
+	floor := exit.Range.FloorWithGaps(missing.end())
 	find(p.described.Parts, exit.To).Floor = floor
 	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one would lack input, so it becomes a dead letter: "+
 		"if such rows can come, restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
 }
 
 func (p *Plan) doubtTotals() {
+	siblings := strings.Join(append([]string{""}, p.siblings...), ". ") // a refused plan shows no warnings
 	for _, r := range p.results {
 		if r.isTotal {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input", plan.ShortName(r.output))})
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input", plan.ShortName(r.output)) + siblings})
 		}
 	}
 }
@@ -331,6 +332,7 @@ type rebuildPlan struct {
 	results      []result
 	calls        []string // see Calls
 	snapshots    []string // see Snapshots
+	siblings     []string // see warnOfSiblings
 	isUnsurveyed bool     // a source has not answered
 
 	unfilled     []newTable // they only get new input

@@ -156,6 +156,11 @@ func (v *verification) rebuild(outputs []*Output) {
 			outputs[0].Notes = append(outputs[0].Notes, "the repair also gives all results once more to "+plan.ShortName(row.State))
 		}
 	}
+	for _, refusal := range p.Refusals {
+		if isDoubt := slices.ContainsFunc(p.Doubts(), func(d consent.Doubt) bool { return strings.HasPrefix(refusal, d.Text) }); !isDoubt {
+			outputs[0].Notes = append(outputs[0].Notes, "the repair is refused until this is resolved: "+strings.Join(strings.Fields(refusal), " "))
+		}
+	}
 	var reasons consent.Set
 	for _, d := range p.Doubts() {
 		if !v.accepts(d.Reason) {

@@ -47,7 +47,7 @@ type Component struct {
 	Consumers map[string][]Consumer
 	// Typed are its inputs that have typed fields.
 	Typed []TypedInput
-	// Floor is set for a sink or view that refuses the results before a time, because their state lacks input.
+	// Floor is set for a sink or view whose last rebuild has had a range.
 	Floor *timerange.Floor
 	// Table has the task for each key group. Its length is KeyGroups.
 	Table []int

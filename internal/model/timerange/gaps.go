@@ -8,7 +8,7 @@ import (
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
-// This file decides about a history whose source knows until when it is gone.
+// This file decides about a history whose source knows until when it is gone, and about the rows before a range.
 
 // mostEast is the largest offset of a zone from UTC.
 const mostEast = 14 * time.Hour
@@ -34,26 +34,38 @@ func (c Column) FirstAfter(goneUntil int64) *history.Bound {
 	return c.After(begun)
 }
 
-// Floor is the time before which the state of a result lacks input, since a rebuild from a history with gaps. The target has the right rows
-// of that time, and a new result for one of them would be computed from a part of its input. Descriptions of state store it.
+// Floor protects the rows that a rebuild has left before its range. Their state was computed again too, so a late row makes another result
+// than the former version would have. Descriptions of state store it.
 type Floor struct {
 	Column
+	// From is the time before which the state lacks input, so that a result would replace a whole row with a part; Beginning: it lacks none.
 	From int64 `json:"from"`
+	// Since is Range.From.
+	Since int64 `json:"since"`
 }
 
-// Floor returns the floor after a rebuild of the range. goneUntil is 0 unless it is known for all gaps.
-func (r *Range) Floor(goneUntil int64) *Floor {
+// Floor returns the floor after a rebuild of the range from a complete history.
+func (r *Range) Floor() *Floor { return &Floor{r.Column, Beginning, r.From} }
+
+// FloorWithGaps returns the floor after a rebuild of the range from a history with gaps. goneUntil is 0 unless it is known for all of them.
+func (r *Range) FloorWithGaps(goneUntil int64) *Floor {
 	if goneUntil == 0 || r.IsEnd {
-		return &Floor{r.Column, r.From}
+		return &Floor{r.Column, r.From, r.From}
 	}
 	from := r.firstSafe(goneUntil)
 	if isOfDays := r.Period.Calendar != "" && r.IsDate; isOfDays { // no row has a time in between
 		from, _ = TimeOf(r.FirstAfter(from - 1).Value) // it is a time
 	}
-	return &Floor{r.Column, min(r.From, from)}
+	return &Floor{r.Column, min(r.From, from), r.From}
 }
 
-// Check returns an error if a value of the column is before the floor.
+// IsEarlier reports whether a value of the column is before the range of the rebuild.
+func (f *Floor) IsEarlier(value any) bool {
+	at, hasTime := TimeOf(packed.Portable(value))
+	return hasTime && at < f.Since
+}
+
+// Check returns an error if a value of the column is before From.
 func (f *Floor) Check(value any) error {
 	value = packed.Portable(value)
 	if at, hasTime := TimeOf(value); !hasTime || at >= f.From {
