@@ -180,7 +180,7 @@ func (f *files) Next(context.Context) (line.Line, error) {
 				return line.Line{}, err
 			}
 		}
-		l, err := f.now.last()
+		l, err := f.nextLine()
 		if err == nil && f.order.Count(1) {
 			err = f.yield(l)
 		}
@@ -295,7 +295,7 @@ func (f *files) end() error {
 	if err != nil {
 		return err
 	}
-	if f.now.damage == nil {
+	if f.now.damage == nil && !f.now.isHeld {
 		f.now.ended = info.Size()
 	}
 	f.order.End()

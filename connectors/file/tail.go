@@ -44,6 +44,7 @@ type tail struct {
 	limits         line.Limits // with the decimal sign of this file
 	damage         error       // why the rest of a compressed file can't be read; nil: it can
 	damageReported bool
+	isHeld         bool // see files.nextLine
 
 	// These spare a followed file without a descriptor from being opened while it does not change.
 	seen   os.FileInfo // at the last check; nil: there was none

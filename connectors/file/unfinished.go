@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/openfile"
 	"github.com/gstorm/gstorm/connectors/line"
 )
 
@@ -36,6 +37,35 @@ func (t *tail) nextOfGrowing() (line.Line, error) {
 		t.locate(&l)
 	}
 	return l, err
+}
+
+// nextLine is tail.last for the current file. With checkpoints, it leaves a last line that is still being written to the next run.
+func (f *files) nextLine() (line.Line, error) {
+	t := f.now
+	if mayHold := f.tracksRotation() && t.until == 0 && t.info.Mode().IsRegular(); !mayHold {
+		return t.last()
+	}
+	l, err := t.next()
+	if !t.isUnfinished() {
+		if t.dry {
+			return t.last()
+		}
+		return l, err
+	}
+	if t.isHeld = t.isBeingWritten(); !t.isHeld {
+		return t.last()
+	}
+	f.task.Logger.Warn("a file is still being written, so its unfinished last line is left to the next run", slog.String("file", t.name))
+	return line.Line{}, io.EOF
+}
+
+// isBeingWritten reports whether a file has a writer, or has grown since it was opened. Only the second shows the writers of other users.
+func (t *tail) isBeingWritten() bool {
+	if openfile.HasWriter(t.name) {
+		return true
+	}
+	info, err := t.file.Stat()
+	return err == nil && info.Size() > t.info.Size()
 }
 
 // isUnfinished reports whether the file ended within a record at the last look. t may be nil.

@@ -1,7 +1,14 @@
 package file
 
 import (
+	"errors"
+	"fmt"
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/connectortest"
 	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
 	"testing"
 	"time"
 )
@@ -33,4 +40,40 @@ func TestAFinishedFileNeedsNoLineBreak(t *testing.T) {
 		f.pass(10 * time.Second)
 		f.has("only")
 	})
+}
+
+func TestARunWithoutFollowLeavesALineThatIsBeingWritten(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux tells whether a file has a writer")
+	}
+	for _, builtin := range []string{"lines", "csv"} {
+		path, s := filepath.Join(t.TempDir(), "upload.txt"), stored{}
+		upload, err := os.Create(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		options := map[string]any{"path": path}
+		if builtin == "csv" {
+			options["fields"], options["header"] = []string{"amount"}, false
+		}
+		var all []string
+		for i, part := range []string{"100\n2", "00\n3", "00"} {
+			_, err := upload.WriteString(part)
+			if i == 2 {
+				err = errors.Join(err, upload.Close())
+			}
+			task := connectortest.Task(t, 0, 1)
+			task.Commits = true
+			rows, failed := s.runAs(t, build(t, gstorm.SpoutKind, builtin, options).NewSpout(), -1, task)
+			if err := errors.Join(err, failed); err != nil {
+				t.Fatal(err)
+			}
+			for _, row := range rows {
+				all = append(all, fmt.Sprint(row.Values[0]))
+			}
+		}
+		if got := strings.Join(all, " "); got != "100 200 300" {
+			t.Errorf("%s has read %s", builtin, got)
+		}
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm/connectors/internal/logname"
+	"github.com/gstorm/gstorm/connectors/internal/openfile"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 )
 
@@ -50,7 +51,7 @@ func (v version) age() time.Duration {
 
 // openForWriting returns a file that a program is known to have open for writing; "": there is none.
 func (v version) openForWriting() string {
-	if i := slices.IndexFunc(v.paths, hasWriter); i >= 0 {
+	if i := slices.IndexFunc(v.paths, openfile.HasWriter); i >= 0 {
 		return v.paths[i]
 	}
 	return ""

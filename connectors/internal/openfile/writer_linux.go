@@ -1,4 +1,4 @@
-package reload
+package openfile
 
 import (
 	"errors"
@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hasWriter reports whether a process is known to have a file open for writing. The kernel then refuses a read lease with EAGAIN; see fcntl(2).
+// HasWriter reports whether a process is known to have a file open for writing. The kernel then refuses a read lease with EAGAIN; see fcntl(2).
 // It tells that only to the file's owner and to root. NFS and SMB also refuse a lease that their server has not delegated.
-func hasWriter(path string) bool {
+func HasWriter(path string) bool {
 	file, err := os.Open(path)
 	if err != nil {
 		return false

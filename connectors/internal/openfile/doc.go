@@ -1,0 +1,2 @@
+// Package openfile tells whether a file is still being written.
+package openfile
