@@ -57,6 +57,7 @@ type table struct {
 	task          *gstorm.TaskContext
 	sequence      string // of the key; "": it has none
 	highWater     highwater.Mark
+	witness       highwater.Witness
 	warnedOfLower bool      // see checkSequence
 	isMarkChecked bool      // see checkMark; in this connection
 	warnAt        time.Time // see warnOfBlockers; zero: no row waits
@@ -175,6 +176,7 @@ func (t *table) begin(ctx context.Context, task *gstorm.TaskContext) (err error)
 		return err
 	}
 	t.highWater.Group = t.offset.group
+	t.witness = highwater.Witness{Group: t.offset.group, Table: quote(t.values.Text("table")), Key: quoteAll(t.values.Text("key")), Sequence: t.sequence}
 	if !t.sought {
 		padded, err := paddedColumns(ctx, t.reader, quote(t.values.Text("table")))
 		if err != nil {
@@ -286,7 +288,7 @@ func (t *table) advance(ctx context.Context, highest string) error {
 	if startsOver := t.last == ""; startsOver {
 		storeMark = t.highWater.Set
 	}
-	if err := storeMark(ctx, t.reader, complete); err != nil {
+	if err := cmp.Or(storeMark(ctx, t.reader, complete), t.witness.Note(ctx, t.reader, complete)); err != nil {
 		return explain(err)
 	}
 	t.complete, t.advanced, t.warnAt = complete, true, time.Time{}
@@ -315,22 +317,36 @@ func (t *table) warnOfBlockers(ctx context.Context) {
 	t.task.Logger.Warn("new rows wait for an open transaction, because it could still add a row with a lower key", "table", t.values.Text("table"), "transactions", strings.Join(blockers, "; "))
 }
 
-// checkMark returns an error if the high-water mark is below the offset, unless the user accepts that. It asks once for each connection,
-// and before new rows.
+// checkMark returns an error if the table has other rows before the offset than were read, unless the user accepts that. It asks once for
+// each connection, and before new rows.
 func (t *table) checkMark(ctx context.Context, highest string) error {
 	if isIdle := t.isMarkChecked && highest == t.complete; isIdle || t.last == "" {
 		return nil
 	}
-	lower, err := t.highWater.Below(ctx, t.reader, t.last)
-	if t.isMarkChecked = err == nil; lower == "" {
+	cause, err := t.whyRewritten(ctx)
+	if t.isMarkChecked = err == nil; cause == "" {
 		return explain(err)
 	}
-	what := fmt.Sprintf("table %s was read up to the key %s, and the database has gone back to a time when that was %s, as after a restore: "+
-		"the rows in between can't be told from those that were read", t.values.Text("table"), t.last, lower)
+	what := fmt.Sprintf("table %s was read up to the key %s, and %s: new rows with lower keys can't be told from those that were read", t.values.Text("table"), t.last, cause)
 	if err := t.task.Missing(what); err != nil {
 		return broker.Permanent(past.Changed(err))
 	}
-	return explain(t.highWater.Set(ctx, t.reader, t.last))
+	return explain(cmp.Or(t.highWater.Set(ctx, t.reader, t.last), t.witness.Note(ctx, t.reader, t.last)))
+}
+
+// whyRewritten returns a clause for checkMark; "": nothing has happened.
+func (t *table) whyRewritten(ctx context.Context) (string, error) {
+	lower, err := t.highWater.Below(ctx, t.reader, t.last)
+	if err != nil {
+		return "", err
+	}
+	if lower != "" {
+		return "the database has gone back to a time when that was " + lower + ", as after a restore", nil
+	}
+	if isRefilled, err := t.witness.IsRefilled(ctx, t.reader, t.last); !isRefilled {
+		return "", err
+	}
+	return "it has another sequence and other rows now, as after RESTART IDENTITY", nil
 }
 
 // checkSequence returns an error if new rows get keys that the offset has passed. If the user accepts that, the spout continues after the

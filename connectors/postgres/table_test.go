@@ -51,6 +51,32 @@ func testRestoredTable(t *testing.T, conn *pgconn.PgConn, url string) {
 	}
 }
 
+func testRefilledTable(t *testing.T, conn *pgconn.PgConn, url string) {
+	const insert = "; INSERT INTO refilled (n) VALUES "
+	for _, step := range []struct {
+		sql, after string
+		accepts    bool
+		rows       int
+		fails      bool
+	}{
+		{"CREATE TABLE refilled (id serial PRIMARY KEY, n int)" + insert + "(1), (2)", "", false, 2, false},
+		{"UPDATE refilled SET n = 7" + insert + "(3)", "2", false, 1, false},
+		{"ALTER TABLE refilled ALTER id TYPE bigint; ALTER SEQUENCE refilled_id_seq AS bigint", "3", false, 0, false},
+		{"UPDATE refilled SET n = 8" + insert + "(4)", "3", false, 1, false},
+		{"TRUNCATE refilled" + insert + "(5)", "4", false, 1, false},
+		{"TRUNCATE refilled RESTART IDENTITY" + insert + "(11), (12), (13), (14), (15), (16)", "5", false, 0, true},
+		{"SELECT 1", "5", false, 0, true},
+		{"SELECT 1", "5", true, 1, false},
+		{"SELECT 1", "6", false, 0, false},
+	} {
+		run(t, conn, step.sql)
+		rows, err := pollRows(t, url, "refilled", step.after, gstorm.Config{gstorm.AcceptLoss: step.accepts})
+		if rows != step.rows || (err != nil) != step.fails {
+			t.Fatalf("after %s: %d rows, and the error %v", step.sql, rows, err)
+		}
+	}
+}
+
 func testOtherWriter(t *testing.T, conn *pgconn.PgConn, url string) {
 	run(t, conn, "CREATE TABLE unblocked (id serial PRIMARY KEY); CREATE TABLE unrelated (id serial); INSERT INTO unblocked DEFAULT VALUES")
 	other, err := connect(t.Context(), url)

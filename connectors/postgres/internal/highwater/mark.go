@@ -46,7 +46,16 @@ func (m Mark) query(ctx context.Context, conn *pgconn.PgConn, sql, key string) (
 	if m.Group == "" {
 		return "", nil
 	}
-	result := conn.ExecParams(ctx, sql, [][]byte{[]byte(m.Group + " high-water mark"), []byte(key)}, nil, nil, nil).Read()
+	return first(ctx, conn, sql, m.Group+" high-water mark", key)
+}
+
+// first returns the first value of a statement; "": it has no row.
+func first(ctx context.Context, conn *pgconn.PgConn, sql string, parameters ...string) (string, error) {
+	var values [][]byte
+	for _, parameter := range parameters {
+		values = append(values, []byte(parameter))
+	}
+	result := conn.ExecParams(ctx, sql, values, nil, nil, nil).Read()
 	if len(result.Rows) == 0 {
 		return "", result.Err
 	}
