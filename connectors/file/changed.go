@@ -245,8 +245,23 @@ func tableModeOf(v catalog.Values) tableMode {
 
 // isExport reports whether the followed files of some patterns have the whole table.
 func (m tableMode) isExport(patterns []string) bool {
-	hasRotated := func(pattern string) bool { return len(logname.Rotated(pattern)) > 0 }
-	return m == alwaysTable || m == unlessRotated && !slices.ContainsFunc(patterns, hasRotated)
+	return m == alwaysTable || m == unlessRotated && !slices.ContainsFunc(patterns, isRotatedLog)
+}
+
+// isRotatedLog reports whether a file has rotated ones. Copies with a date in their names can be backups of an export, which their rows show.
+func isRotatedLog(path string) bool {
+	rotated := logname.Rotated(path)
+	if len(rotated) == 0 || signOfLog(path) != "" {
+		return len(rotated) > 0
+	}
+	var newest string
+	var written time.Time
+	for _, file := range rotated {
+		if info, err := os.Stat(file.Name); err == nil && info.ModTime().After(written) {
+			newest, written = file.Name, info.ModTime()
+		}
+	}
+	return !reload.IsVersionOf(path, newest)
 }
 
 // checkTable returns a *history.ChangedError if a file of a followed table was replaced, removed or edited.
@@ -254,20 +269,29 @@ func (f *followed) checkTable() error {
 	if f.table == noTable || f.table == rotatedLog {
 		return nil
 	}
-	for _, s := range f.files {
+	isReplaced := func(s *followedFile) bool {
 		hasName := s.entry != nil && s.entry.matched
-		if isUnchanged := s.Finished || hasName && s.tail.isUnedited(); isUnchanged {
-			continue
-		}
-		if f.table.isExport(f.patterns) {
-			return history.Changed(fmt.Errorf("%s was replaced", s.Name))
-		}
+		return !s.Finished && (!hasName || !s.tail.isUnedited())
+	}
+	if i := slices.IndexFunc(f.files, isReplaced); i >= 0 && f.replaced == "" {
+		f.replaced = f.files[i].Name
+	}
+	switch {
+	case f.replaced == "":
+	case f.table.isExport(f.patterns):
+		return history.Changed(fmt.Errorf("%s was replaced", f.replaced))
+	case !f.mayBecomeExport():
 		f.table = rotatedLog
 		f.task.Logger.Warn("the file of a table has rotated files, so it is read as a log of changes, and rows that it lacks now are not deleted: "+
-			"set the option reload to true if it is an export, and otherwise to false", slog.String("file", s.Name))
-		return nil
+			"set the option reload to true if it is an export, and otherwise to false", slog.String("file", f.replaced))
 	}
 	return nil
+}
+
+// mayBecomeExport reports whether only rows can tell a table's file from a log, and it has none yet.
+func (f *followed) mayBecomeExport() bool {
+	info, err := os.Stat(f.patterns[0]) // a table without the option reload has one file
+	return signOfLog(f.patterns[0]) == "" && (err != nil || info.Size() == 0)
 }
 
 // isUnedited reports whether a followed file has what was read of it, as far as is known. The fingerprint misses an edit in place that keeps the length.

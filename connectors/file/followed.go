@@ -55,8 +55,9 @@ type followed struct {
 	positions map[string]json.RawMessage // what Positions returns
 	gone      tombstones
 	forgotten forgotten
-	resumed   bool // Seek has had positions
-	loaded    bool // see Loaded
+	replaced  string // a file of the table that has lost its name or content; see checkTable
+	resumed   bool   // Seek has had positions
+	loaded    bool   // see Loaded
 }
 
 // followedFile is the content of a file, which is followed through renames, copies and compression.

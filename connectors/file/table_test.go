@@ -288,6 +288,28 @@ func TestRotatedLogOfChangesKeepsItsRows(t *testing.T) {
 	}
 }
 
+func TestTheRowsTellADatedBackupFromARotatedLog(t *testing.T) {
+	for next, want := range map[string][]string{
+		"1,free\n2,free\n3,team\n": {"delete 4", "update 3"},
+		"5,free\n":                 {"insert 5"},
+		"1,free\n":                 {"insert 1"},
+	} {
+		for _, pauses := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				j := newTableJob(t, map[string]any{"follow": true})
+				j.write("id,plan\n1,free\n2,free\n3,free\n4,free\n")
+				j.settle()
+				j.must(os.Rename(j.path, filepath.Join(filepath.Dir(j.path), "users-2026-03-01.csv")))
+				if pauses {
+					j.want(j.settle())
+				}
+				j.write("id,plan\n" + next)
+				j.want(j.settle(), want...)
+			})
+		}
+	}
+}
+
 func namesRepair(err error) bool {
 	changed, is := errors.AsType[*history.ChangedError](err)
 	return is && changed.Repair == "--repair"
