@@ -1,8 +1,6 @@
 package reload
 
 import (
-	"cmp"
-	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -134,11 +132,11 @@ func (d *digests) save(put func(key string, value json.RawMessage)) {
 // restore takes a value that save has put.
 func (d *digests) restore(name string, stored json.RawMessage) error {
 	number, quoted, _ := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(name, history.RowKeyPrefix), "]"), ",")
-	key, keyErr := base64.StdEncoding.DecodeString(strings.Trim(quoted, `"`))
-	text, textErr := base64.StdEncoding.DecodeString(strings.Trim(box.View(stored), `"`))
-	row, rowErr := value.ReadRow(text)
+	key, isKey := base64text.Decode(box.Bytes(quoted))
+	text, isText := base64text.Decode(stored)
+	row, _ := value.RowOf(box.View(text)) // a damaged one has no values
 	isKnownTable := number == "0" || number == "1"
-	if !isKnownTable || cmp.Or(keyErr, textErr, rowErr) != nil || len(row) != 1 {
+	if !isKnownTable || !isKey || !isText || len(row) != 1 {
 		return fmt.Errorf("it is no digest of the format %d: has a later gstorm written it?", headerFormat)
 	}
 	d.store.Tables()[number[0]-'0'].Restore(&keyed.Entry{Key: box.View(key), Packed: box.View(text)})

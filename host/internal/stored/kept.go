@@ -5,8 +5,10 @@ import (
 	"cmp"
 	"encoding/binary"
 	"encoding/json"
+	"slices"
 
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // keptBytes is the memory of a keptValue besides its key and value.
@@ -15,6 +17,7 @@ const keptBytes = 64
 // Kept is what the last checkpoint has for a gstorm.Keeper, until its bolt is open. The zero value is empty.
 type Kept struct {
 	values  []keptValue
+	memory  box.Slab[byte] // of values, which are freed together
 	bytes   int64
 	records uint64       // in space
 	space   *spill.Space // nil: the bolt's state does not spill
@@ -30,7 +33,13 @@ func (k *Kept) SpillTo(d *spill.Disk) { k.space = d.NewSpace() }
 
 // Add copies a value.
 func (k *Kept) Add(key string, value json.RawMessage) {
-	k.values, k.bytes = append(k.values, keptValue{key, bytes.Clone(value)}), k.bytes+int64(keptBytes+len(key)+len(value))
+	const block = 32 << 10
+	if len(k.values) == cap(k.values) { // append would grow a long list by a quarter, and so copy it five times over
+		k.values = slices.Grow(k.values, len(k.values))
+	}
+	own := k.memory.Take(len(value), block)
+	copy(own, value)
+	k.values, k.bytes = append(k.values, keptValue{key, own}), k.bytes+int64(keptBytes+len(key)+len(value))
 }
 
 // Len returns the number of values in memory.

@@ -165,7 +165,7 @@ func (r *running) restart() {
 	r.open()
 	for name, row := range r.stored {
 		var table int
-		if _, err := fmt.Sscanf(name[:4], "%d", &table); err != nil || !r.flow.Restore(table, name[4:], row) {
+		if _, err := fmt.Sscanf(name[:4], "%d", &table); err != nil || !r.flow.Restore(table, name[4:], string(row)) {
 			r.Fatalf("can't restore %q", name)
 		}
 	}

@@ -104,23 +104,35 @@ type storedKey struct {
 	followsClock bool // it has clockFormat
 }
 
+// parseKey reads a list of JSON whose elements have no commas. A start does that for each entry, and encoding/json would take a fifth of its time.
 func parseKey(text string) (key storedKey, ok bool) {
-	var format json.RawMessage
-	if strings.Count(text, ",") == 2 {
-		err := json.Unmarshal([]byte(text), &[]any{&format, &key.table, &key.name})
-		key.format = string(format)
-		return key, err == nil && (key.format == firstFormat || strings.HasPrefix(key.format, `"`))
+	rest, opens := strings.CutPrefix(text, "[")
+	rest, closes := strings.CutSuffix(rest, "]")
+	next := func() (element string) {
+		element, rest, _ = strings.Cut(rest, ",")
+		return strings.TrimSpace(element)
 	}
-	err := json.Unmarshal([]byte(text), &[]any{&key.hash, &format, &key.table, &key.name})
-	key.followsClock = string(format) == clockFormat
-	return key, err == nil && (string(format) == stateFormat || key.followsClock)
+	var isKnown bool
+	if hasNoHash := strings.Count(rest, ",") == 2; hasNoHash {
+		key.format = next()
+		isKnown = key.format == firstFormat || strings.HasPrefix(key.format, `"`)
+	} else {
+		hash, err := strconv.ParseUint(next(), 10, 16)
+		format := next()
+		key.hash, key.followsClock = uint16(hash), format == clockFormat
+		isKnown = err == nil && (format == stateFormat || key.followsClock)
+	}
+	table, err := strconv.Atoi(next())
+	key.table = table
+	key.name, ok = base64text.Decode(box.Bytes(rest))
+	return key, ok && opens && closes && isKnown && err == nil
 }
 
 // RestoreState implements gstorm.Keeper. Keys keep the format that they have, so that a new gstorm need not rewrite a large state.
 func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
-	var content []byte
-	found, ok := parseKey(key)
-	if !ok || json.Unmarshal(stored, &content) != nil {
+	found, isKey := parseKey(key)
+	content, isRow := base64text.Decode(stored)
+	if !isKey || !isRow {
 		return fmt.Errorf("the stored value of %.100s is not of the format %s of SQL's state: has a later gstorm written it?", key, stateFormat)
 	}
 	if k.restored && found.format != k.format {
@@ -149,7 +161,7 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 	if fits && found.format == "" && !k.converts && k.stored[found.table].Hash(box.View(found.name)) != found.hash {
 		return fmt.Errorf("the stored value of %.100s has another partition than this gstorm gives it: rebuild the query", key)
 	}
-	if !k.flow.Restore(found.table, string(found.name), content) {
+	if !k.flow.Restore(found.table, box.View(found.name), box.View(content)) {
 		return fmt.Errorf("the stored value of %.100s is damaged, or belongs to another query", key)
 	}
 	return nil

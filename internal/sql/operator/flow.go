@@ -288,19 +288,27 @@ func (f *Flow) Changes(put func(table int, key string, stored []byte)) []keyed.P
 }
 
 // Restore puts back an entry that Changes has reported, before the first row. It returns false if it is damaged, or the query has no such table.
-func (f *Flow) Restore(table int, key string, stored []byte) bool {
-	row, err := value.ReadRow(stored)
-	if err != nil || table < 0 || table >= len(f.store.Tables()) {
+func (f *Flow) Restore(table int, key, stored string) bool {
+	if table < 0 || table >= len(f.store.Tables()) {
 		return false
 	}
 	t, c := f.store.Tables()[table], f.context
-	f.restored = true
-	if t.Packs {
-		t.Restore(&keyed.Entry{Key: key, Packed: string(stored)})
-	} else {
-		t.Restore(&keyed.Entry{Key: key, Row: row})
+	entry := &keyed.Entry{Key: key}
+	var row value.Row
+	if t.Packs && t != f.header { // it is unpacked when it is used
+		if !value.IsRow(stored) {
+			return false
+		}
+	} else if row, _ = value.RowOf(stored); row == nil {
+		return false
 	}
-	if t != f.header {
+	if t.Packs {
+		entry.Packed = stored
+	} else {
+		entry.Row = row
+	}
+	f.restored = true
+	if t.Restore(entry); t != f.header {
 		return true
 	}
 	if key == replayEndKey && len(row) == 1 {

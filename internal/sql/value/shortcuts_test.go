@@ -50,8 +50,12 @@ func TestStoredRowsComeBack(t *testing.T) {
 		if view.Values(viewed, new(box.Scratch)); !bytes.Equal(AppendRow(nil, viewed), stored) {
 			t.Fatalf("%#v is viewed, not %#v", viewed, row)
 		}
-		if _, err := ReadRow(stored[:rapid.IntRange(0, len(stored)-1).Draw(t, "cut")]); err == nil {
+		part := stored[:rapid.IntRange(0, len(stored)-1).Draw(t, "cut")]
+		if _, err := ReadRow(part); err == nil || IsRow(string(part)) {
 			t.Fatal("a part of a row is accepted")
+		}
+		if !IsRow(string(stored)) {
+			t.Fatal("the row is not accepted")
 		}
 	})
 }

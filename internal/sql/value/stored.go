@@ -100,6 +100,32 @@ func RowOf(stored string) (row Row, _ error) {
 	return row, nil
 }
 
+// IsRow reports whether RowOf would succeed. It makes no values of the usual kinds.
+func IsRow(stored string) bool {
+	r := reader{rest: stored}
+	isList := stored != "" && Kind(stored[0]) == Array
+	return isList && Catch(r.skip) == nil && r.rest == ""
+}
+
+// skip is value without its result.
+func (r *reader) skip() {
+	whole := r.rest
+	switch r.kind() {
+	case Null:
+	case Integer, TimestampKind:
+		r.int()
+	case Text:
+		r.text()
+	case Array:
+		for range r.length() {
+			r.skip()
+		}
+	default:
+		r.rest = whole
+		r.value()
+	}
+}
+
 type reader struct {
 	rest   string
 	long   bool // a value must not keep the whole text alive

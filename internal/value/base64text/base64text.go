@@ -1,9 +1,11 @@
-// Package base64text writes bytes as JSON strings in base64, as encoding/json does. Checkpoints do so for each row, so the
+// Package base64text writes and reads bytes as JSON strings in base64, as encoding/json does. Checkpoints do so for each row, so the
 // encoder is made for short contents: encoding/base64 takes twice as long, and a call of the AVX2 code of segmentio/asm took 130 ns for any length.
 package base64text
 
 import (
+	"encoding/base64"
 	"encoding/binary"
+	"encoding/json"
 	"slices"
 )
 
@@ -45,6 +47,18 @@ func Append(dst, content []byte) []byte {
 		text[3] = '='
 	}
 	return dst
+}
+
+// Decode returns the bytes of a string, in new memory. It accepts what encoding/json does, and is faster for a string without escapes.
+func Decode(text []byte) (content []byte, ok bool) {
+	if last := len(text) - 1; last > 0 && text[0] == '"' && text[last] == '"' {
+		if content, err := base64.StdEncoding.AppendDecode(nil, text[1:last]); err == nil {
+			return content, true
+		}
+	}
+	var decoded []byte
+	err := json.Unmarshal(text, &decoded)
+	return decoded, err == nil
 }
 
 // three returns the four characters of three bytes.

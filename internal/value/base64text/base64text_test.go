@@ -3,6 +3,7 @@ package base64text_test
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/gstorm/gstorm/internal/value/base64text"
@@ -18,6 +19,11 @@ func TestStringsAreThoseOfEncodingJSON(t *testing.T) {
 		want, _ := json.Marshal(content[:n])
 		if string(got[1:]) != string(want) || string(block[len(got):]) != string(make([]byte, 64)) {
 			t.Fatalf("%d bytes give %q, not %q", n, block, want)
+		}
+		for _, text := range []string{string(want), strings.ReplaceAll(string(want), "/", `\/`)} {
+			if read, ok := base64text.Decode([]byte(text)); !ok || string(read) != string(content[:n]) {
+				t.Fatalf("%s is read as %q", text, read)
+			}
 		}
 	}
 }
