@@ -1,6 +1,7 @@
 package file
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -203,4 +204,38 @@ func TestTablesKeepWhatSpoutsPromise(t *testing.T) {
 			{Stream: "default", Values: []any{"six"}},
 		},
 	})
+}
+
+func TestARowOfTotalsIsSkippedAfterARestart(t *testing.T) {
+	const rows = "who,amount\nann,10\nbob,20\ncem,5\n"
+	for name, c := range map[string]struct{ first, added, want string }{
+		"it was skipped before":  {rows + "Total,35\n", "", "ann bob cem"},
+		"without a line break":   {rows + "Total,35", "", "ann bob cem"},
+		"it is added later":      {rows, "dee,1\nTotal,36\n", "ann bob cem dee"},
+		"a second table follows": {rows + "Total,35\n", "dee,1\neve,2\nSum,3\n", "ann bob cem dee eve"},
+		"a customer named Total": {rows, "Total,7\ndee,1\n", "ann bob cem Total dee"},
+	} {
+		for _, follow := range []bool{false, true} {
+			path, s := write(t, t.TempDir(), "wages.csv", c.first), stored{}
+			options := map[string]any{"path": path, "fields": []string{"who", "amount"}, "numbers": "amount", "follow": follow}
+			var names []string
+			for run := range 4 {
+				if run == 2 {
+					add(t, path, c.added)
+				}
+				task := connectortest.Task(t, 0, 1)
+				task.Commits = true
+				emitted, err := s.runAs(t, build(t, gstorm.SpoutKind, "csv", options).NewSpout(), -1, task)
+				if err != nil {
+					t.Fatal(err)
+				}
+				for _, row := range emitted {
+					names = append(names, fmt.Sprint(row.Values[0]))
+				}
+			}
+			if got := strings.Join(names, " "); got != c.want {
+				t.Errorf("%s, follow=%t: %s", name, follow, got)
+			}
+		}
+	}
 }

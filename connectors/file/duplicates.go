@@ -46,6 +46,9 @@ func (e *entry) repeats(read followedPlace, isBanner bool) bool {
 
 // warnOfDuplicate names a new file that repeats a known one.
 func (f *followed) warnOfDuplicate(e *entry) {
+	if hasKey := f.keyed != nil || f.table != noTable; hasKey {
+		return
+	}
 	originals := slices.Clone(f.gone.byKey[e.key])
 	for _, s := range f.files {
 		if s.Key == e.key {
@@ -60,7 +63,7 @@ func (f *followed) warnOfDuplicate(e *entry) {
 			warnOfDuplicate(f.task, e.name, s.Name)
 			return
 		}
-		if f.keyed == nil && f.table == noTable && f.isUpload(e) && e.repeats(read, len(originals) > 1) {
+		if f.isUpload(e) && e.repeats(read, len(originals) > 1) {
 			warnOfOverlap(f.task, e.name, s.Name)
 			return
 		}
@@ -136,6 +139,9 @@ func (index *contentIndex) similarTo(e *entry) (names []string, isBanner bool) {
 
 // noteContent warns if a file that this run has read from its beginning repeats one that an earlier run has read.
 func (f *files) noteContent(t *tail) {
+	if hasKey := f.keyed != nil || f.isTable; hasKey {
+		return
+	}
 	sum := t.prefixSum()
 	if isNew := f.begun[t.name].Offset == 0; !isNew || sum == nil || t.reached().Line < fewestEditedLines || len(f.begun) == 0 {
 		return
@@ -150,7 +156,7 @@ func (f *files) noteContent(t *tail) {
 		}
 		return
 	}
-	if isOfLog := f.found[t.name] != nil || logname.IsLog(t.name); isOfLog || f.keyed != nil || f.isTable {
+	if isOfLog := f.found[t.name] != nil || logname.IsLog(t.name); isOfLog {
 		return
 	}
 	if original := f.contents.byOpening[openingOf(t.file.Unobserved())]; original != "" {

@@ -91,12 +91,7 @@ func TestAFormerExportThatKeepsDeletedRowsIsNamed(t *testing.T) {
 		for day, rows := range []string{orders(1, 10), c.second} {
 			path := write(t, dir, fmt.Sprint("users-", day, ".csv"), "id,plan,seats\n"+rows)
 			j.must(os.Chtimes(path, time.Time{}, time.Now().Add(-time.Hour)))
-			j.start()
-			for !j.spout.(interface{ Loaded() bool }).Loaded() {
-				j.must(j.step())
-			}
-			j.checkpoint()
-			j.kill()
+			j.load()
 		}
 		if _, kept, _ := strings.Cut(strings.TrimSpace(log.String()), "users-1.csv "); kept != c.want {
 			t.Errorf("%s: the log is %q", c.name, &log)

@@ -350,10 +350,7 @@ func (t *tail) plain(l line.Limits) bool {
 // jump goes on at a place without reading all that is before it. Only the first line is read again, because it may be the header of a table, or
 // begin a list. To the Cutter, the place then follows the first line.
 func (t *tail) jump(p place) error {
-	var rest io.ReadSeeker = t.file
-	if t.content != nil {
-		rest = t.content
-	}
+	rest := t.reader()
 	if _, err := rest.Seek(p.Offset, io.SeekStart); err != nil {
 		return err
 	}
@@ -363,7 +360,7 @@ func (t *tail) jump(p place) error {
 	if _, err := t.read(); err != nil {
 		return err
 	}
-	t.base, t.lines = p.Offset-first.Offset, p.Line-first.Line
+	t.base, t.lines, t.hasJumped, t.seenUpTo = p.Offset-first.Offset, p.Line-first.Line, true, p.Size
 	t.behind.End, t.behind.Number, t.behind.Text = p.Offset, p.Line, ""
 	return nil
 }

@@ -310,6 +310,30 @@ func TestTheRowsTellADatedBackupFromARotatedLog(t *testing.T) {
 	}
 }
 
+func TestAnEmptyUploadDoesNotBlockTheOthers(t *testing.T) {
+	dir := t.TempDir()
+	j := newTableJob(t, map[string]any{"path": filepath.Join(dir, "*.csv"), history.ReloadOption: true})
+	for _, uploads := range []map[string]string{{"a.csv": "id,plan\n1,free\n"}, {"b.csv": "", "c.csv": "id,plan\n2,team\n"}} {
+		for name, text := range uploads {
+			j.must(os.Chtimes(write(t, dir, name, text), time.Time{}, time.Now().Add(-time.Hour)))
+		}
+		j.load()
+	}
+	if len(j.rows) != 2 || j.losses != nil {
+		t.Errorf("the rows are %v, and the losses %v", j.rows, j.losses)
+	}
+}
+
+// load is one run to the end of the first load.
+func (j *tableJob) load() {
+	j.start()
+	for !j.spout.(interface{ Loaded() bool }).Loaded() {
+		j.must(j.step())
+	}
+	j.checkpoint()
+	j.kill()
+}
+
 func namesRepair(err error) bool {
 	changed, is := errors.AsType[*history.ChangedError](err)
 	return is && changed.Repair == "--repair"

@@ -37,6 +37,9 @@ type tail struct {
 	ended  int64     // its size when it was read to its end and did not change any more; 0: more may follow
 	left   time.Time // of a followed file: when it was found without its name; zero: it has its name
 
+	hasJumped bool  // its Cutter has not seen the lines before the offset of the last run
+	seenUpTo  int64 // place.Size of that offset
+
 	running     *prefixsum.Running // nil: it keeps no checksum
 	countsBytes bool               // with running: its offsets are those of the file's bytes
 	checkAt     time.Time          // see isUnedited
@@ -123,8 +126,50 @@ func (t *tail) next() (l line.Line, err error) {
 	if t.dry = err != nil && errors.Is(err, io.EOF); err != nil {
 		return line.Line{}, err
 	}
-	t.locate(&l)
-	return l, nil
+	return t.take(l, t.next)
+}
+
+// take locates a line of the Cutter, and returns it. After a jump, the Cutter lacks the sums by which it skips a row of totals. take then
+// leaves out what an earlier run has skipped, or reads the file from its beginning, and returns the result of again.
+func (t *tail) take(l line.Line, again func() (line.Line, error)) (line.Line, error) {
+	if !t.hasJumped || !t.limits.MayBeTotal(l.Text) {
+		t.locate(&l)
+		return l, nil
+	}
+	if wasSkipped := t.base+l.End <= t.seenUpTo; !wasSkipped {
+		if err := t.undoJump(); err != nil {
+			return line.Line{}, err
+		}
+	}
+	return again()
+}
+
+// undoJump gives the tail a Cutter that has read all lines up to its place.
+func (t *tail) undoJump() error {
+	if p, packs := t.Cutter.(line.Packer); packs {
+		p.Wait()
+	}
+	from := t.reader()
+	if _, err := from.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	reached := t.behind
+	t.Cutter, t.base, t.lines, t.hasJumped, t.behind.End = line.CutPrefix(t.name, from, t.limits, t.until), 0, 0, false, 0
+	for t.behind.End < reached.End {
+		if _, err := t.next(); err != nil {
+			t.behind = reached
+			return fmt.Errorf("read %s again up to its offset: %w", t.name, err)
+		}
+	}
+	return nil
+}
+
+// reader returns the bytes of a file that is not compressed.
+func (t *tail) reader() io.ReadSeeker {
+	if t.content != nil {
+		return t.content
+	}
+	return t.file
 }
 
 // last returns the next line, even if it has no line break.
@@ -142,8 +187,7 @@ func (t *tail) last() (l line.Line, err error) {
 	if err != nil {
 		return line.Line{}, err
 	}
-	t.locate(&l)
-	return l, nil
+	return t.take(l, t.last)
 }
 
 // locate gives a line its place in the file.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // totalLabels are what spreadsheets and people write at the beginning of a row of totals, in lower case.
@@ -83,6 +84,18 @@ func isTotalLabel(cell string) bool {
 	}
 	cell = strings.TrimSuffix(cell, ":")
 	return slices.ContainsFunc(totalLabels, func(label string) bool { return len(cell) == len(label) && strings.EqualFold(cell, label) })
+}
+
+// MayBeTotal reports whether a line is a row of a table that begins like a row of totals. Only all rows above it tell whether it is one.
+func (l Limits) MayBeTotal(text string) bool {
+	if l.table == nil {
+		return false
+	}
+	text = strings.TrimLeft(text, "\" \t,;|")
+	if end := strings.IndexFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && r != ' ' }); end >= 0 {
+		text = text[:end]
+	}
+	return isTotalLabel(strings.TrimSpace(text))
 }
 
 func floatOf(value any) (float64, bool) {

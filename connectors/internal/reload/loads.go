@@ -268,7 +268,7 @@ func (s *spout) compare(ctx context.Context) error {
 // incompleteness returns why a load that has read its files to their ends counts as failed; nil: it does not.
 func (s *spout) incompleteness() error {
 	files, empty := s.watch.tried.paths, -1
-	if hasRows := s.digests.rows.Len() > 0 || s.replay != nil; hasRows && s.IsEmpty != nil {
+	if mayLoseRows := s.difference.deletes() > 0 || s.replay != nil; mayLoseRows && s.IsEmpty != nil {
 		empty = slices.IndexFunc(files, s.IsEmpty)
 	}
 	switch {
