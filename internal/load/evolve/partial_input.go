@@ -53,6 +53,29 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 			r.refuseOverwrite(n)
 		}
 	}
+	r.noteTablesOfEvents()
+}
+
+// noteTablesOfEvents is noteUnfilled for the new tables that have a row for each event. No step with state is new before them.
+func (r *rebuilding) noteTablesOfEvents() {
+	for _, n := range r.parts {
+		if n.of == nil || n.Kind != sinkKind || r.former(n.ID) != nil {
+			continue
+		}
+		_, isKeyed := tables.SinkKey(&n.of.Component)
+		for _, e := range r.version.EdgesInto(n.ID) {
+			from := r.part(e.From)
+			getsAllRows := r.branch[e.From] || r.updates(e.From) || !r.hasPast(e.From)
+			hasNewState := slices.ContainsFunc(r.upstream(e.From), r.startsEmpty)
+			if !isKeyed || getsAllRows || hasNewState || !r.isNewOutput(e) || r.accepted.Has(consent.OnlyNew) {
+				continue
+			}
+			if hasOwnStep := from.Kind != spoutKind && r.former(e.From) == nil; !hasOwnStep || !r.noteUnfilled(from) {
+				r.Warnings = append(r.Warnings, fmt.Sprintf("%s is new, and gets only new input: to fill it from the history, give it a last step of its own, such as a filter that keeps all rows, and add %s --write",
+					plan.ShortName(n.ID), flag(Rebuild, plan.ShortName(n.ID))))
+			}
+		}
+	}
 }
 
 // newTable is a query or step that is new, and whose results only go to new tables.

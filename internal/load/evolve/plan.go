@@ -210,6 +210,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored[len(stored)-1].Lacks = ""
 			stored[len(stored)-1].Former = nil
 			stored[len(stored)-1].Floor = nil
+			stored[len(stored)-1].Since = ""
 			if n := find(fresh, o.ID); n != nil {
 				stored[len(stored)-1].Filters = n.Filters
 			}

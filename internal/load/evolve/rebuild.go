@@ -61,6 +61,7 @@ func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*
 		r.askConsent()
 	}
 	r.keepFloors()
+	r.keepSinces()
 	r.warnOfPartialInput(others)
 	r.warnOfEarlierChanges()
 	r.warnOfFlushedWindows()
@@ -285,6 +286,27 @@ func (r *rebuilding) begin() {
 		r.addWatermark(id)
 	}
 	r.warnOfSiblings()
+	r.warnOfSharedCode()
+}
+
+// warnOfSharedCode names the results outside the branch that stem from the same code as those inside. No plan can tell whether it was edited.
+func (r *rebuilding) warnOfSharedCode() {
+	for _, id := range r.spec.Copies {
+		if r.part(id).Builtin {
+			continue
+		}
+		var others []string
+		for _, n := range r.parts {
+			isRebuilt := slices.ContainsFunc(r.outputs(), func(e plan.Edge) bool { return e.To == n.ID })
+			if isTable := n.of != nil && (n.Kind == sinkKind || n.Kind == viewKind); isTable && !isRebuilt && slices.Contains(r.upstream(n.ID), id) {
+				others = append(others, plan.ShortName(n.ID))
+			}
+		}
+		if others != nil {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("the code of %s also leads to %s, which this rebuild leaves alone: if you have edited that code, %s computes all its results again",
+				id, strings.Join(others, ", "), flag(Rebuild, id)))
+		}
+	}
 }
 
 // warnOfSiblings names the outputs that are only rebuilt because they share the last step before a requested one.

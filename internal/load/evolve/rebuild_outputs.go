@@ -1,6 +1,7 @@
 package evolve
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -29,6 +30,7 @@ func (r *rebuilding) addExits() {
 		switch {
 		case isRanged:
 			exit.Prunes, exit.View = exit.Prunes && !isNew && result.boundsDeletes, exit.View && result.boundsDeletes
+			r.part(e.To).Since = r.since
 			if result.hasState {
 				r.part(e.To).Floor = exit.Range.Floor()
 			}
@@ -127,6 +129,22 @@ func (r *rebuilding) keepFloors() {
 			r.part(id).Floor = o.Floor
 		}
 	}
+}
+
+// keepSinces gives each output the --since of its last rebuild, unless this one writes its rows again.
+func (r *rebuilding) keepSinces() {
+	for _, o := range r.inv.storedParts(r.parts) {
+		id, isPaired := r.ids[o.ID]
+		isCorrected := r.spec != nil && slices.ContainsFunc(r.spec.Exits, func(e plan.Exit) bool { return e.To == id && e.Upserts })
+		if o.Since != "" && isPaired && !isCorrected {
+			r.part(id).Since = o.Since
+		}
+	}
+}
+
+// LastSince returns the --since of the last rebuild of an output, by its stored id; "": that had none.
+func (inv *Inventory) LastSince(id string) string {
+	return cmp.Or(find(cmp.Or(inv.description, &description{}).Parts, id), &part{}).Since
 }
 
 // withFloors returns a version whose outputs have their floors.

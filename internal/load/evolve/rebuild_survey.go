@@ -95,8 +95,10 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {
 		if extent, _ := s.Extent(spout, p.resetFiles[spout]); len(extent.Removed) > 0 { // the spout reports an error when it reads
 			missing.clauses = append(missing.clauses, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(extent.Removed)))
-			missing.until, missing.isUndated = max(missing.until, extent.GoneUntil), true // files that were only renamed have no part in it
-			if !p.accepted.Has(consent.Deletes) {                                         // otherwise the files should never have counted
+			// GoneUntil lacks the files that were only renamed.
+			missing.until, missing.isUndated = max(missing.until, extent.GoneUntil), true
+			shouldNeverHaveCounted := p.accepted.Has(consent.Deletes) && p.since == "" // rows before a range still stem from them
+			if !shouldNeverHaveCounted {
 				find(p.described.Parts, spout).Lacks = "it was reset without some files that it had read"
 			}
 		}

@@ -39,6 +39,8 @@ func (v *verification) planRepair() {
 			v.addRepair("--reset-state", from.ID)
 			output.Notes = append(output.Notes, "the repair writes all rows again, and deletes no extra row")
 		default:
+			v.keepGonePart(output)
+			v.keepLastRange(output)
 			rebuilt = append(rebuilt, output)
 		}
 		if !isKeyed {
@@ -54,6 +56,33 @@ func (v *verification) planRepair() {
 	if v.report.Repair != nil && !isContinuous && !v.hasEndedInput() {
 		v.report.Repair = append(v.report.Repair, "--catch-up")
 	}
+}
+
+// keepGonePart keeps the repair from the rows that have input which is known to be gone.
+func (v *verification) keepGonePart(output *Output) {
+	for _, exit := range v.plan.Rebuild().Exits {
+		if r := exit.Range; exit.To == output.id && r != nil && r.GoneUntil > 0 {
+			output.repairFrom(r.FirstAfter(r.GoneUntil).Value)
+		}
+	}
+}
+
+// keepLastRange keeps the repair from the rows that the last rebuild has left alone on purpose, unless the user has given a range.
+func (v *verification) keepLastRange(output *Output) {
+	since := v.inventory.LastSince(v.plan.FormerID(output.id))
+	if given, _ := v.version.Config[gstorm.RebuildSince].(string); given == "" && output.repairFrom(since) {
+		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. Verify with that flag to leave them out", since))
+	}
+}
+
+// repairFrom raises reliableFrom to a time, and reports whether that was later.
+func (o *Output) repairFrom(since string) bool {
+	at, _ := timerange.TimeOf(since) // without one, it is 0
+	before, _ := timerange.TimeOf(o.reliableFrom)
+	if at > before {
+		o.reliableFrom = since
+	}
+	return at > before
 }
 
 // withEarliestRange returns those of some outputs whose repair can begin first. A rebuild has one --since, so the others need another.
@@ -129,6 +158,7 @@ func (v *verification) resnapshot(output *Output) {
 
 // rebuild repairs some outputs, with the flags that the plan of their rebuild needs.
 func (v *verification) rebuild(outputs []*Output) {
+	former := slices.Clone(v.report.Repair)
 	var edits []any
 	for _, output := range outputs {
 		v.addRepair("--rebuild", output.Name)
@@ -153,7 +183,10 @@ func (v *verification) rebuild(outputs []*Output) {
 	for _, row := range p.Rows {
 		isOther := !slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })
 		if row.Plan == evolve.IsFilled && isOther {
-			outputs[0].Notes = append(outputs[0].Notes, "the repair also gives all results once more to "+plan.ShortName(row.State))
+			v.report.Repair = former
+			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("no command repairs it, because %s would get all results once more: give each sink a last step of its own, "+
+				"such as a filter that keeps all rows, run the job, and verify again", plan.ShortName(row.State)))
+			return
 		}
 	}
 	for _, refusal := range p.Refusals {
@@ -163,7 +196,8 @@ func (v *verification) rebuild(outputs []*Output) {
 	}
 	var reasons consent.Set
 	for _, d := range p.Doubts() {
-		if !v.accepts(d.Reason) {
+		losesInput := d.Reason == consent.Gaps || d.Reason == consent.Totals // consent to compare is none to overwrite
+		if losesInput || !v.accepts(d.Reason) {
 			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
 			if d.Reason == consent.Lookups {
 				outputs[0].Notes = append(outputs[0].Notes, "rows from before a change of that table may be right as they are: verify with --since and the time of that change leaves them out")

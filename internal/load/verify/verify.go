@@ -199,7 +199,11 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 			result.Earliest.Field, result.Earliest.Value))
 	}
 	if v.hasOpenWindows(id) && err == nil {
-		output.Notes = append(output.Notes, "windows that are still open are not compared")
+		note := "windows that are still open are not compared"
+		if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, id) }) {
+			note += ": if your code has changed since they opened, --rebuild " + output.Name + " computes them again"
+		}
+		output.Notes = append(output.Notes, note)
 	}
 }
 

@@ -135,7 +135,20 @@ func (p *Plan) RepairFlags(spout *Component) string {
 	for _, name := range p.RebuiltReaders(spout) {
 		flags += " --rebuild " + name
 	}
+	if strings.Contains(flags, "--rebuild") && p.Visible().upsertsWindows(spout.Visible()) {
+		flags += " --write"
+	}
 	return flags
+}
+
+// upsertsWindows reports whether a spout may lead to windows, and only to sinks with a key. Without --write, these would keep their closed windows.
+func (p *Plan) upsertsWindows(spout *Component) bool {
+	upserts := func(c *Component) bool { return c.Has(trait.Sink) && c.Implementation.Options["upsert"] != nil }
+	appends := func(c *Component) bool {
+		isOutput := c.Has(trait.Sink) || len(c.Consumers) == 0 && c.Implementation.Name != "materialize"
+		return isOutput && !upserts(c)
+	}
+	return spout.HasEventTime() && p.LeadsTo(spout.ID, upserts) && !p.LeadsTo(spout.ID, appends)
 }
 
 // RebuiltReaders returns the sorted names for --rebuild in RepairFlags. A lookup of a reloaded table needs none, because it replaces its rows, and
