@@ -116,6 +116,7 @@ func TestPostgres(t *testing.T) {
 	})
 	t.Run("a restore is a gap", func(t *testing.T) { testRestoredTable(t, conn, at(s.Address)) })
 	t.Run("a refill is a gap", func(t *testing.T) { testRefilledTable(t, conn, at(s.Address)) })
+	t.Run("a table that drifts stops its spout", func(t *testing.T) { testDriftingTable(t, conn, at(s.Address)) })
 	t.Run("rows wait only for their own writers", func(t *testing.T) { testOtherWriter(t, conn, at(s.Address)) })
 	t.Run("sink by the kit", func(t *testing.T) {
 		connectortest.Sink(t, func(t *testing.T) connectortest.Target {

@@ -57,6 +57,7 @@ type table struct {
 	task          *gstorm.TaskContext
 	sequence      string // of the key; "": it has none
 	highWater     highwater.Mark
+	drift         highwater.Drift
 	witness       highwater.Witness
 	warnedOfLower bool      // see checkSequence
 	isMarkChecked bool      // see checkMark; in this connection
@@ -177,6 +178,7 @@ func (t *table) begin(ctx context.Context, task *gstorm.TaskContext) (err error)
 	}
 	t.highWater.Group = t.offset.group
 	t.witness = highwater.Witness{Group: t.offset.group, Table: quote(t.values.Text("table")), Key: quoteAll(t.values.Text("key")), Sequence: t.sequence}
+	t.drift = highwater.Drift{Group: t.offset.group, Table: t.witness.Table, Sequence: t.sequence, Fields: t.values.Texts("fields")}
 	if !t.sought {
 		padded, err := paddedColumns(ctx, t.reader, quote(t.values.Text("table")))
 		if err != nil {
@@ -291,7 +293,7 @@ func (t *table) advance(ctx context.Context, highest string) error {
 	if err := cmp.Or(storeMark(ctx, t.reader, complete), t.witness.Note(ctx, t.reader, complete)); err != nil {
 		return explain(err)
 	}
-	t.complete, t.advanced, t.warnAt = complete, true, time.Time{}
+	t.complete, t.advanced, t.warnAt, t.isMarkChecked = complete, true, time.Time{}, false
 	return nil
 }
 
@@ -318,12 +320,15 @@ func (t *table) warnOfBlockers(ctx context.Context) {
 }
 
 // checkMark returns an error if the table has other rows before the offset than were read, unless the user accepts that. It asks once for
-// each connection, and before new rows.
+// each connection, and before and after new rows.
 func (t *table) checkMark(ctx context.Context, highest string) error {
-	if isIdle := t.isMarkChecked && highest == t.complete; isIdle || t.last == "" {
+	if isIdle := t.isMarkChecked && highest == t.complete && !t.drift.Trails(); isIdle || t.last == "" {
 		return nil
 	}
 	cause, err := t.whyRewritten(ctx)
+	if cause == "" && err == nil {
+		err = t.checkDrift(ctx)
+	}
 	if t.isMarkChecked = err == nil; cause == "" {
 		return explain(err)
 	}
@@ -332,6 +337,21 @@ func (t *table) checkMark(ctx context.Context, highest string) error {
 		return broker.Permanent(past.Changed(err))
 	}
 	return explain(cmp.Or(t.highWater.Set(ctx, t.reader, t.last), t.witness.Note(ctx, t.reader, t.last)))
+}
+
+// checkDrift returns an error for a change that highwater.Drift reports, unless the user accepts that.
+func (t *table) checkDrift(ctx context.Context) error {
+	accepts, _ := t.task.Config[gstorm.AcceptLoss].(bool)
+	change, err := t.drift.Check(ctx, t.reader, t.last, accepts)
+	if change == "" || err != nil {
+		return err
+	}
+	what := fmt.Sprintf("table %s was read up to the key %s, and %s", t.values.Text("table"), t.last, change)
+	if !accepts {
+		return broker.Permanent(fmt.Errorf("%s. --accept-loss continues all the same", what))
+	}
+	t.task.Logger.Warn(what + ". The spout continues, because --accept-loss says so")
+	return nil
 }
 
 // whyRewritten returns a clause for checkMark; "": nothing has happened.

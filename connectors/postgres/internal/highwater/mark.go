@@ -1,4 +1,5 @@
-// Package highwater notices that the database of a polled table has gone back in time, so that new rows get keys which the offset has passed.
+// Package highwater notices the events after which the offset in a polled table no longer tells new rows from those that were read. The
+// usual one is a database that has gone back in time, so that new rows get keys which the offset has passed.
 //
 // Before the spout reads rows, it stores their highest key in gstorm_positions: the high-water mark. So the mark is never below an offset,
 // unless the database was restored. Unlike the sequence, it stays there when the application adds rows. The offset of the group would not
