@@ -307,6 +307,21 @@ func TestASwapLoadsTheTablesThatReferencedTheFormerOne(t *testing.T) {
 	s.until(s.difference)
 }
 
+// The change of the key holds back all that follows it, including the snapshot that would bring its parent.
+func TestANewSnapshotGetsPastAChangeThatLacksItsParent(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	server := startServer(t, postgres)
+	s := newShop(t, server, server)
+	s.run(s.target, shopTables(postgres))
+	s.start(true)
+	s.until(s.difference)
+	s.run(s.target, "DELETE FROM customers WHERE id = 3")
+	s.run(s.source, "UPDATE orders SET id = 77, customer_id = 3 WHERE id = 1")
+	s.untilLogged("violates foreign key")
+	s.copy.restart("customers")
+	s.until(s.difference)
+}
+
 const notifications = `from gostorm import Builtin, Topology, table
 
 

@@ -277,6 +277,9 @@ func (w *databaseWriter) applyMarking(ctx context.Context, changes []*Change) er
 			err = w.Apply(ctx, changes)
 		}
 	}
+	if refusal, is := errors.AsType[*Refusal](err); is && refusal.Cause != Content && w.marks.supersede(changes) {
+		return nil
+	}
 	if err == nil {
 		w.marks.mark(changes, true)
 	}

@@ -82,6 +82,15 @@ func (m *marks) of(table *Table) *markedTable {
 	return nil
 }
 
+// supersede reports whether a snapshot that waits behind some changes will replace their rows. If they conflict, they can be left out.
+// Otherwise a change whose parent an early sweep has deleted would block that snapshot for ever.
+func (m *marks) supersede(changes []*Change) bool {
+	return !slices.ContainsFunc(changes, func(c *Change) bool {
+		t := m.of(c.Table)
+		return t == nil || t.ID != ""
+	})
+}
+
 // begin starts the marking of a table, in place of an unfinished one.
 func (m *marks) begin(ctx context.Context, c *Change) error {
 	if err := m.forget(ctx, m.of(c.Table)); err != nil {
