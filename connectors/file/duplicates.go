@@ -41,7 +41,8 @@ func (e *entry) repeats(read followedPlace, isBanner bool) bool {
 		return false
 	}
 	hasRowsInBeginning := bytes.Count(e.textAt(0, fingerprintBytes), []byte("\n")) >= fewestRepeatedLines
-	return e.endsLike(known) || !isBanner && hasRowsInBeginning && e.hasBeginningOf(known)
+	sharesFirstRows := !isBanner && hasRowsInBeginning && e.hasBeginningOf(known)
+	return sharesFirstRows || e.endsLike(known)
 }
 
 // warnOfDuplicate names a new file that repeats a known one.
@@ -143,7 +144,9 @@ func (f *files) noteContent(t *tail) {
 		return
 	}
 	sum := t.prefixSum()
-	if isNew := f.begun[t.name].Offset == 0; !isNew || sum == nil || t.reached().Line < fewestEditedLines || len(f.begun) == 0 {
+	isAddedSinceLastRun := len(f.begun) > 0 && f.begun[t.name].Offset == 0
+	isComparable := sum != nil && t.reached().Line >= fewestEditedLines
+	if !isAddedSinceLastRun || !isComparable {
 		return
 	}
 	if f.contents == nil {

@@ -322,7 +322,8 @@ func (t *table) warnOfBlockers(ctx context.Context) {
 // checkMark returns an error if the table has other rows before the offset than were read, unless the user accepts that. It asks once for
 // each connection, and before and after new rows.
 func (t *table) checkMark(ctx context.Context, highest string) error {
-	if isIdle := t.isMarkChecked && highest == t.complete && !t.drift.Trails(); isIdle || t.last == "" {
+	isIdle := t.isMarkChecked && highest == t.complete && !t.drift.Trails()
+	if hasReadNothing := t.last == ""; isIdle || hasReadNothing {
 		return nil
 	}
 	cause, err := t.whyRewritten(ctx)

@@ -67,7 +67,8 @@ func (r *rebuilding) noteTablesOfEvents() {
 			from := r.part(e.From)
 			getsAllRows := r.branch[e.From] || r.updates(e.From) || !r.hasPast(e.From)
 			hasNewState := slices.ContainsFunc(r.upstream(e.From), r.startsEmpty)
-			if !isKeyed || getsAllRows || hasNewState || !r.isNewOutput(e) || r.accepted.Has(consent.OnlyNew) {
+			lacksEarlierEvents := isKeyed && !getsAllRows && !hasNewState && r.isNewOutput(e)
+			if !lacksEarlierEvents || r.accepted.Has(consent.OnlyNew) {
 				continue
 			}
 			if hasOwnStep := from.Kind != spoutKind && r.former(e.From) == nil; !hasOwnStep || !r.noteUnfilled(from) {

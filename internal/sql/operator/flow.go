@@ -308,7 +308,8 @@ func (f *Flow) Restore(table int, key, stored string) bool {
 		entry.Row = row
 	}
 	f.restored = true
-	if t.Restore(entry); t != f.header {
+	t.Restore(entry)
+	if t != f.header {
 		return true
 	}
 	if key == replayEndKey && len(row) == 1 {
