@@ -58,7 +58,12 @@ func WriteCopy(to io.Writer, topology string, number uint64, each func(add func(
 // View calls f with the last commit of a directory, also while a process uses it. each calls its argument with every value, which is only
 // valid during that call.
 func View(dir string, f func(topology string, number uint64, each func(func(*state.Change) error) error) error) error {
-	return read(dir, new(buffer), func(files *contents) error { return f(files.topology, files.number, files.each) })
+	return read(dir, new(buffer), func(files *contents) error {
+		return f(files.topology, files.number, func(visit func(*state.Change) error) error {
+			defer func() { *files.buffer = nil }() // it is as large as the largest commit, and f may run for long
+			return files.each(visit)
+		})
+	})
 }
 
 // Has reports whether a directory has files of a state.

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 
@@ -31,7 +32,7 @@ func (s *superseded) set(change uint64) { s.bits[change/64] |= 1 << (change % 64
 
 // findSuperseded reads all files. It partitions the keys on disk, as a hash join does, because the state can be larger than memory.
 func (c *contents) findSuperseded() (*superseded, error) {
-	n, b := &notes{folder: c.folder}, new(buffer)
+	n, b := &notes{folder: c.folder}, cmp.Or(c.buffer, new(buffer))
 	defer n.close()
 	note := func(change *state.Change, key []byte) error {
 		n.add(c.hash.id(change, key))

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"slices"
 	"strconv"
@@ -20,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/state"
 )
@@ -50,7 +52,10 @@ type gate struct {
 
 	earliest         int64 // the lowest time of a result, if the exit has a range
 	isEarliestStored bool
-	appended         int // the number of results without a key, if they are compared
+
+	// compared takes the place of rows in a rebuild that compares; nil: it writes. A deleted key has an empty record, and so has a stale one at first.
+	compared *spill.Sorter
+	appended int // the number of results without a key, if they are compared
 
 	pruned    bool
 	retryAt   time.Time
@@ -78,8 +83,11 @@ func (g *gate) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
 	if err != nil {
 		return false, nil //nolint:nilerr // the sink makes a dead letter of it
 	}
+	if compares {
+		return true, g.keepCompared(key, t, l)
+	}
 	awaitsPrune := g.pruner != nil && !g.pruned
-	if isDeletedLater := awaitsPrune || g.exit.View && replaying || compares; isDeletedLater && g.deletes(*t) {
+	if isDeletedLater := awaitsPrune || g.exit.View && replaying; isDeletedLater && g.deletes(*t) {
 		g.rows.remove(string(key))
 		return true, nil
 	}
@@ -159,7 +167,10 @@ func (g *gate) prune(ctx context.Context) (deleted int64, err error) {
 	} else if from != timerange.Beginning {
 		bound = g.exit.Range.Bound(from)
 	}
-	return g.pruner.Prune(ctx, g.sinkTask(), g.tuples, bound)
+	records := func(yield func([]byte) bool) {
+		g.rows.all(func(_ string, record []byte) bool { return yield(record) })
+	}
+	return g.pruner.Prune(ctx, g.sinkTask(), g.tuplesOf(records), bound)
 }
 
 // sinkTask returns the task for gate.instance.
@@ -182,20 +193,19 @@ func (g *gate) typedSource() *gstorm.Source {
 	return &source
 }
 
-// tuples yields the rows of the result as the sink would get them.
-func (g *gate) tuples(yield func(*gstorm.Tuple, error) bool) {
-	source, converter := g.typedSource(), g.sink.Converter(g.source)
-	for _, record := range g.rows.all {
-		if g.rebuild.plan.Compares && g.isSkipped(record) {
-			continue
-		}
-		t, _, _, err := readRecord(slices.Clone(record))
-		t.Source = source
-		if err == nil && converter != nil && converter.Tuple(&t) != nil {
-			continue // it becomes a dead letter of the sink
-		}
-		if !yield(&t, err) {
-			return
+// tuplesOf yields the rows of some records as the sink would get them.
+func (g *gate) tuplesOf(records iter.Seq[[]byte]) iter.Seq2[*gstorm.Tuple, error] {
+	return func(yield func(*gstorm.Tuple, error) bool) {
+		source, converter := g.typedSource(), g.sink.Converter(g.source)
+		for record := range records {
+			t, _, _, err := readRecord(slices.Clone(record))
+			t.Source = source
+			if err == nil && converter != nil && converter.Tuple(&t) != nil {
+				continue // it becomes a dead letter of the sink
+			}
+			if !yield(&t, err) {
+				return
+			}
 		}
 	}
 }
@@ -275,6 +285,9 @@ func (g *gate) RestoreState(key string, value json.RawMessage) error {
 		return json.Unmarshal(value, &g.earliest)
 	}
 	_, rowErr := g.rows.restore(key, value)
-	_, staleErr := g.stale.restore(key, value)
+	stale, staleErr := g.stale.restore(key, value)
+	if stale != "" && g.compared != nil {
+		g.compared.Put([]byte(stale), nil)
+	}
 	return errors.Join(rowErr, staleErr)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -97,7 +98,9 @@ func (r *Rebuild) Relay(t *task.Task, newBolt func(*plan.Component) (gstorm.Bolt
 	case plan.Gate:
 		exit := r.plan.Exits[hidden.Edge]
 		g := newGate(exit, r.env.Plan.Visible().Component(exit.To))
-		g.rows.volatile = r.plan.Compares
+		if r.plan.Compares {
+			g.compared = &spill.Sorter{}
+		}
 		r.gates = append(r.gates, g)
 		run := g.init(r, t, exit.Edge, g)
 		g.types = g.sink.KeyConverter(g.source)

@@ -22,7 +22,6 @@ type store struct {
 	space    *spill.Space      // nil: it does not spill
 	cursor   []byte            // where take continues on disk
 	resident int64
-	volatile bool // no checkpoint stores it, so it notes no changes
 }
 
 type entry struct {
@@ -58,7 +57,7 @@ func (s *store) put(key, value []byte) {
 	}
 	s.resident += int64(len(value) - len(e.value))
 	e.value = append(e.value[:0], value...)
-	if !e.changed && !s.volatile {
+	if !e.changed {
 		e.changed = true
 		s.changed[string(key)] = e
 	}
@@ -73,9 +72,7 @@ func (s *store) add(key string, value []byte) *entry {
 
 func (s *store) remove(key string) {
 	s.forget(key)
-	if !s.volatile {
-		s.changed[key] = nil
-	}
+	s.changed[key] = nil
 }
 
 // forget removes a key without a change for the checkpoint.
