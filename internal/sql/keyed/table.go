@@ -49,6 +49,18 @@ func NewEntry(key []byte, row value.Row) *Entry {
 	return e
 }
 
+// NewPacked returns an entry with copies of a key and of an encoded row.
+func NewPacked(key, packed []byte) *Entry {
+	if len(key)+len(packed) > box.ShortRow { // Value drops a long packed row, which its key must not keep alive
+		e := NewEntry(key, nil)
+		e.Packed = string(packed)
+		return e
+	}
+	e, text := box.WithTrailer[Entry](len(key) + len(packed))
+	e.Key, e.Packed = box.String(text[:len(key)], key), box.String(text[len(key):], packed)
+	return e
+}
+
 // Value returns the row of an entry, or nil for a nil one.
 func (e *Entry) Value() value.Row {
 	if e == nil {
@@ -116,15 +128,7 @@ func (t *Table) Put(key string, row value.Row) {
 
 // ReplacePacked is Put for an encoded row. It copies both, and returns the key and the entry before; nil: none.
 func (t *Table) ReplacePacked(key, packed []byte) (_ string, old *Entry) {
-	var e *Entry
-	if len(key)+len(packed) > box.ShortRow { // Value drops a long packed row, which its key must not keep alive
-		e = NewEntry(key, nil)
-		e.Packed = string(packed)
-	} else {
-		var text []byte
-		e, text = box.WithTrailer[Entry](len(key) + len(packed))
-		e.Key, e.Packed = box.String(text[:len(key)], key), box.String(text[len(key):], packed)
-	}
+	e := NewPacked(key, packed)
 	return e.Key, t.PutEntry(e.Key, e)
 }
 

@@ -287,31 +287,20 @@ func (f *Flow) Changes(put func(table int, key string, stored []byte)) []keyed.P
 	return f.store.Changes(put)
 }
 
-// Restore puts back an entry that Changes has reported, before the first row. It returns false if it is damaged, or the query has no such table.
+// Restore copies an entry that Changes has reported, before the first row. It returns false if it is damaged, or the query has no such table.
+// The row is decoded when it is first used, because a run may use few of them.
 func (f *Flow) Restore(table int, key, stored string) bool {
-	if table < 0 || table >= len(f.store.Tables()) {
+	if table < 0 || table >= len(f.store.Tables()) || !value.IsRow(stored) {
 		return false
 	}
 	t, c := f.store.Tables()[table], f.context
-	entry := &keyed.Entry{Key: key}
-	var row value.Row
-	if t.Packs && t != f.header { // it is unpacked when it is used
-		if !value.IsRow(stored) {
-			return false
-		}
-	} else if row, _ = value.RowOf(stored); row == nil {
-		return false
-	}
-	if t.Packs {
-		entry.Packed = stored
-	} else {
-		entry.Row = row
-	}
+	entry := keyed.NewPacked(box.Bytes(key), box.Bytes(stored))
 	f.restored = true
 	t.Restore(entry)
 	if t != f.header {
 		return true
 	}
+	row := entry.Value()
 	if key == replayEndKey && len(row) == 1 {
 		end, isTime := row[0].(int64)
 		f.ReplayEnd, f.storedReplayEnd = end, end
