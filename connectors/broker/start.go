@@ -33,7 +33,7 @@ func (g *GroupStart) LacksHistory(task *gstorm.TaskContext) bool {
 func WarnOfSkipped(task *gstorm.TaskContext, group, skipped string) {
 	fix := "set the option group to a new name"
 	if task.Commits {
-		fix = "add --reset-state for " + task.Component + " and for the state that it feeds"
+		fix = "add --reset-state " + task.Component + ", and --rebuild NAME for each query or bolt with state that it feeds"
 	}
 	task.Logger.Warn("the spout has no checkpoint and resumes at the offsets of its group, so it skips "+skipped+" that the state lacks; to read all, "+fix,
 		slog.String("group", group))

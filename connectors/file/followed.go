@@ -47,6 +47,7 @@ type followed struct {
 	losses  []line.Line // not reported yet
 	headers map[fileID]headerWait
 	warned  map[fileID]bool // see warnOfUnfinished
+	denied  map[fileID]bool // the files that checkDenied has reported
 
 	series    map[string]bool // to which a log is known to be rotated, see logname.File
 	doubted   map[string]bool // the other series that a warning has named

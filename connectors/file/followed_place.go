@@ -20,8 +20,8 @@ import (
 // pathsPosition is the name of the position that has the option path. It also shows that a run has begun, if there was no file.
 const pathsPosition = "paths"
 
-// pathsFormat2 follows the patterns in that position if the run knew the rotated files behind symbolic links, and those with a date before their
-// extension. Without it, such files may have been read long ago under their former name.
+// pathsFormat2 follows the patterns in that position if the run knew the rotated files behind symbolic links, those with a date before their
+// extension, and those in xz or bzip2 format. Without it, such files may have been read long ago under their former name.
 const pathsFormat2 = "format 2"
 
 // rotationsPosition is the name of the position with rotationState.

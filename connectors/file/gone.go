@@ -235,7 +235,7 @@ func (l listing) warnOfUnseenRotations(task *gstorm.TaskContext, last rotationSt
 		isRotatedFile := func(other *entry) bool { return other != e && other.isCopyOf(e.name) }
 		if isReplaced && !slices.ContainsFunc(l.entries, isRotatedFile) {
 			task.Logger.Warn("a log was replaced since the last run, and no rotated file is found, so its lines in between are missing: "+
-				"if it is rotated to another directory or name, add a pattern for that to the option path. gstorm reads gzip and zstd, and no other compression", slog.String("file", e.name))
+				"if it is rotated to another directory or name, add a pattern for that to the option path. gstorm reads gzip, zstd, xz and bzip2, and no other compression", slog.String("file", e.name))
 		}
 	}
 }
@@ -259,4 +259,33 @@ func (l listing) warnOfOutrunRotations(task *gstorm.TaskContext, last rotationSt
 				slog.String("log", log), slog.String("oldest", oldest.name))
 		}
 	}
+}
+
+// checkDenied reports a rotated file that the process may not read, once in a run. It is a gap if it was written after all that is known of its
+// log. Otherwise it may have been read before, or be from before the job's first run.
+func (f *followed) checkDenied(e *entry, first start) error {
+	precedesSeek := first.skipRotated && !first.resumes
+	if !e.isDenied || e.isStranger || precedesSeek || f.denied[idOf(e.info)] {
+		return nil
+	}
+	if f.denied == nil {
+		f.denied = map[fileID]bool{}
+	}
+	f.denied[idOf(e.info)] = true
+	var latest int64
+	for _, s := range f.files {
+		if at := s.place(); s.isOfLog(e.logName()) && !at.isSkipped() {
+			if latest = max(latest, at.Modified); at.Sum != nil {
+				latest = max(latest, at.Sum.Stamp.Modified)
+			}
+		}
+	}
+	const fix = "let gstorm's user read it, and check the mode with which the log is created"
+	if isUnread := latest > 0 && e.info.ModTime().UnixNano() > latest; isUnread && e.series == "" {
+		return f.task.Missing(fmt.Sprintf("permission is denied for the new lines in the rotated file %s (%s)", e.name, fix))
+	}
+	if f.task.Index == 0 {
+		f.task.Logger.Warn("permission to read a rotated file is denied, so any new lines in it are missing: "+fix, slog.String("file", e.name))
+	}
+	return nil
 }

@@ -53,6 +53,7 @@ type entry struct {
 	isMember   bool   // its name is not enough to make it a rotated file, but the log of base matches too
 
 	probed     bool
+	isDenied   bool // it is a rotated file that the process may not read
 	unfinished bool // it ends within its first record
 	compressed bool
 	key        uint32        // checksum of its first record
@@ -224,7 +225,8 @@ func (e *entry) probe(l line.Limits) error {
 			first, err = t.read()
 		}
 	}
-	switch {
+	switch e.isDenied = !e.matched && errors.Is(err, fs.ErrPermission); {
+	case e.isDenied: // the next poll tries again
 	case err == nil:
 		e.probed, e.key, e.start = true, crc32.ChecksumIEEE([]byte(first.Text)), t.content.fingerprint()
 	case errors.Is(err, io.EOF):

@@ -41,9 +41,15 @@ func (first start) skips(e *entry) bool {
 		return false
 	}
 	isOldRotation := first.skipRotated && !e.matched
-	mayBeForgotten := first.lacksFormat2 && e.log != ""
 	isOldArchive := first.atEnd && e.compressed
-	return isOldRotation || mayBeForgotten || isOldArchive
+	return isOldRotation || first.mayHaveForgotten(e) || isOldArchive
+}
+
+// mayHaveForgotten reports whether the last run was of a version that did not look for a rotated file with such a name.
+func (first start) mayHaveForgotten(e *entry) bool {
+	ending := filepath.Ext(e.name)
+	hasNewEnding := !e.matched && (ending == ".xz" || ending == ".bz2")
+	return first.lacksFormat2 && (e.log != "" || hasNewEnding)
 }
 
 // poll finds out where the known files are now, and begins to read new ones.
@@ -86,6 +92,9 @@ func (f *followed) find(first start) (err error) {
 			continue
 		}
 		if err := e.probe(f.limits); err != nil {
+			return err
+		}
+		if err := f.checkDenied(e, first); err != nil {
 			return err
 		}
 		if e.start.Length > 0 && f.owns(e.key) {

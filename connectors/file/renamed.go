@@ -16,6 +16,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/merge"
+	"github.com/gstorm/gstorm/internal/sys/fileglob"
 )
 
 // This file finds the files of a source without follow under the names that they have now.
@@ -167,7 +168,7 @@ func (r *renaming) resolve() (err error) {
 		return err
 	}
 	for _, e := range search.listing.entries {
-		wasCompressed := r.stored[e.name+".gz"] != nil || r.stored[e.name+".zst"] != nil
+		wasCompressed := slices.ContainsFunc(fileglob.CompressedEndings, func(ending string) bool { return r.stored[e.name+ending] != nil })
 		if !e.matched || e.logName() != filepath.Clean(e.name) || wasCompressed {
 			r.logs[e.logName()], e.since = true, time.Time{} // its last line needs no line break
 		}
@@ -318,7 +319,7 @@ func (r *renaming) add(s *followedFile, first start) {
 	}
 	isOfNewLog := !r.known[e.logName()] && (logname.IsLog(e.logName()) || r.state.Rotated) // after a reset, each log is new
 	isRead := e.matched || r.rotated[e.logName()] || e.generation > 0 || isOfNewLog
-	if first.skipRotated || first.lacksFormat2 && e.log != "" { // the last run has not stored the rotated files that it found
+	if first.skipRotated || first.mayHaveForgotten(e) { // the last run has not stored the rotated files that it found
 		last, isDisplaced := r.displaced[e.logName()]
 		isSure := e.series == "" || r.search.isRotatedTo(e.series)
 		isRead = e.matched || isDisplaced && isSure && logname.Compare(last, e.age(false)) < 0

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/ulikunitz/xz"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/connectortest"
@@ -79,6 +80,17 @@ func (r *rotator) truncate()      { r.must(os.Truncate(r.path("app.log"), 0)) }
 
 func (r *rotator) gzip(name string) {
 	write(r.T, r.dir, name+".gz", gzipped(r.T, r.text(name)))
+	r.must(os.Remove(r.path(name)))
+}
+
+func (r *rotator) xz(name string) {
+	var packed strings.Builder
+	w, err := xz.NewWriter(&packed)
+	r.must(err)
+	_, err = w.Write([]byte(r.text(name)))
+	r.must(err)
+	r.must(w.Close())
+	write(r.T, r.dir, name+".xz", packed.String())
 	r.must(os.Remove(r.path(name)))
 }
 
@@ -156,6 +168,8 @@ func TestEachLineOfARotatedFileComesOnce(t *testing.T) {
 		"gzip later":                     "log all move log all wait all gzip",
 		"gzip of a file that was missed": "log one move log shift move gzip log",
 		"gzip in slow motion":            "log all move log half all gzip",
+		"xz of a file that was missed":   "log one move log shift move xz log",
+		"xz while behind":                "log one move log xz",
 		"an idle file":                   "log age all log move log",
 	} {
 		for _, pattern := range []string{"app.log", "app.log*"} {
@@ -177,6 +191,7 @@ func TestEachLineOfARotatedFileComesOnce(t *testing.T) {
 								"move":  func() { r.rename("app.log", "app.log.1") },
 								"shift": func() { r.rename("app.log.1", "app.log.2") },
 								"gzip":  func() { r.gzip("app.log.1") },
+								"xz":    func() { r.xz("app.log.1") },
 								"half": func() {
 									whole := gzipped(t, r.text("app.log.1"))
 									write(t, r.dir, "app.log.1.gz", whole[:len(whole)-12])

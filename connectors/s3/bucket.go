@@ -223,6 +223,8 @@ func (b *bucket) next(ctx context.Context) (found bool, err error) {
 		switch err := b.enter(ctx); {
 		case errors.Is(err, errOverwritten):
 			why = "was overwritten since"
+		case code(err) == accessDenied:
+			return true, fmt.Errorf("%w; later objects wait for this one, so allow the key to read it, or move it out of the prefix", err)
 		case code(err) != noSuchKey:
 			return true, err
 		}

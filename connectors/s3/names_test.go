@@ -13,9 +13,10 @@ import (
 )
 
 func TestTheScratchOfWritersIsSkipped(t *testing.T) {
-	const data = "in/_id123.json in/_temporary.json in/_x/a in/day=1/part-0"
+	const data = "in/_id123.json in/_temporary.json in/_x/a in/day=1/part-0 in/x.part"
 	l := newLogs(t, nil, strings.Fields(data+` in/day=1/_temporary/0/part-0 in/day=1/_SUCCESS in/.spark-staging-1/part-0 in/.part-0.crc
 		in/__magic_job-1/a in/_spark_metadata/0 in/_delta_log/0.json in/_committed_1 in/_started_1 in/a._COPYING_ in/_tmp.0
+		in/a.filepart in/a.json.tmp in/a.json.part
 		in/_part-0_tmp_123e4567-e89b-12d3-a456-426614174000`)...)
 	for prefix, want := range map[string]string{
 		"":                     data,

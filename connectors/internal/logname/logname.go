@@ -17,11 +17,14 @@ import (
 const setAsideMark = `-\d{10}\.backup`
 
 var (
+	// compressedEnd matches the end of a name, with the extension of a compressed file if it has one.
+	compressedEnd = `(` + strings.ReplaceAll(strings.Join(fileglob.CompressedEndings, "|"), ".", `\.`) + `)?$`
+
 	setAside = regexp.MustCompile(`\.\d+` + setAsideMark + `$`)
 	// suffix matches what log rotation adds to a name: a number or a date, and the extension of a compressed file.
-	suffix = regexp.MustCompile(`(\.\d+(?:` + setAsideMark + `)?|[._-]\d{4}[\d._:T-]*)?(\.gz|\.zst)?$`)
+	suffix = regexp.MustCompile(`(\.\d+(?:` + setAsideMark + `)?|[._-]\d{4}[\d._:T-]*)?` + compressedEnd)
 	// infix matches a date before the extension, as in app-2026-03-02.log.gz. Other numbers there are often those of processes or ports.
-	infix = regexp.MustCompile(`[._-]20\d\d-?[01]\d-?[0-3]\d[\d._:T-]*?(\.[A-Za-z]+?)(\.gz|\.zst)?$`)
+	infix = regexp.MustCompile(`[._-]20\d\d-?[01]\d-?[0-3]\d[\d._:T-]*?(\.[A-Za-z]+?)` + compressedEnd)
 	// counter matches the last part of a name with a number before the extension, as in app.1.log, app-1.log and app1.log.
 	counter = regexp.MustCompile(`^(.*?[^._-])([._-]?)(\d+)(\.[A-Za-z]+)$`)
 )
@@ -33,9 +36,7 @@ const mostLinks = 40
 func Unrotated(name string) string { return name[:suffix.FindStringIndex(name)[0]] }
 
 // Uncompressed returns the name that a file had before its compression.
-func Uncompressed(name string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
-}
+func Uncompressed(name string) string { return fileglob.Uncompressed(name) }
 
 // numbered splits a name with a number before its extension. log is the name without it, and series has # in its place. All are "" for other names.
 func numbered(name string) (log, series, number string) {

@@ -45,6 +45,7 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		isTable := missesRows && row.Plan == IsNew && !r.branch[n.ID] && r.noteUnfilled(n)
 		if missesRows && n.Kind == queryKind {
 			r.Rows[i].Details += "; it gets only new input, unless you add " + flag(Rebuild, r.version.RebuildName(n.ID))
+			r.warnOfPartialReset(n)
 		} else if missesRows && row.Plan == IsNew && !r.branch[n.ID] && !isTable {
 			r.warnOfNewStep(n)
 		}
@@ -54,6 +55,27 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		}
 	}
 	r.noteTablesOfEvents()
+}
+
+// warnOfPartialReset names the streams whose earlier rows a reset query lacks, although it gets all rows of a spout that is reset too.
+func (r *rebuilding) warnOfPartialReset(query *part) {
+	if r.former(query.ID) == nil || r.branch[query.ID] {
+		return
+	}
+	isReset := func(spout string) bool { return r.former(spout) != nil && r.startsEmpty(spout) }
+	if !slices.ContainsFunc(sourcesOf(r.version, query.ID), isReset) {
+		return
+	}
+	var lacking []string
+	for _, e := range r.version.EdgesInto(query.ID) {
+		if !r.isTable(e) && r.hasPast(e.From) {
+			lacking = append(lacking, e.From)
+		}
+	}
+	if lacking != nil {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s is reset, and lacks the earlier rows of %s: %s computes it from all of its sources",
+			query.ID, strings.Join(lacking, ", "), rebuildChoice(r.version.RebuildName(query.ID))))
+	}
 }
 
 // noteTablesOfEvents is noteUnfilled for the new tables that have a row for each event. No step with state is new before them.

@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/sql/value"
+	"github.com/gstorm/gstorm/internal/sys/fileglob"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -93,7 +94,7 @@ func (o options) file(t *syntax.Table) (path, format string) {
 	if path, format = strings.TrimPrefix(o.takeText("path"), "file://"), o.takeText("format"); path == "" {
 		syntax.Fail(t.Name.At, "%s needs the option 'path'", t.Name.Text)
 	}
-	if ending := strings.ToLower(filepath.Ext(strings.TrimSuffix(strings.TrimSuffix(path, ".gz"), ".zst"))); format == "" {
+	if ending := strings.ToLower(filepath.Ext(fileglob.Uncompressed(path))); format == "" {
 		if format = "json"; ending == ".csv" || ending == ".tsv" {
 			format = "csv"
 		} else if ending == ".parquet" {

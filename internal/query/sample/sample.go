@@ -156,10 +156,7 @@ func lookFile(path, format string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := strings.ToLower(path)
-	for _, packed := range []string{".gz", ".zst"} {
-		name = strings.TrimSuffix(name, packed)
-	}
+	name := fileglob.Uncompressed(strings.ToLower(path))
 	if format != "" {
 		name = "." + format
 	}

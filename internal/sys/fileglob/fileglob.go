@@ -1,4 +1,4 @@
-// Package fileglob finds the input files of a pattern.
+// Package fileglob finds the input files of a pattern, and knows what the endings of their names mean.
 package fileglob
 
 import (
@@ -12,13 +12,25 @@ import (
 func Glob(pattern string) ([]string, error) {
 	names, err := filepath.Glob(pattern)
 	isLeftOut := func(name string) bool {
-		return isHidden(name) && !isHidden(pattern) || isUnfinished(name) && !isUnfinished(pattern)
+		return isHidden(name) && !isHidden(pattern) || IsUnfinished(name) && !IsUnfinished(pattern)
 	}
 	return slices.DeleteFunc(names, isLeftOut), err
 }
 
-func isUnfinished(path string) bool {
+// IsUnfinished reports whether a name has an ending that only programs for transfers give an unfinished file.
+func IsUnfinished(path string) bool {
 	return slices.Contains([]string{".filepart", ".partial", ".crdownload", "._COPYING_"}, filepath.Ext(path))
 }
 
 func isHidden(path string) bool { return strings.HasPrefix(filepath.Base(path), ".") }
+
+// CompressedEndings are those of the compressed formats that sources read.
+var CompressedEndings = []string{".gz", ".zst", ".xz", ".bz2"}
+
+// Uncompressed returns the name that a file had before its compression.
+func Uncompressed(name string) string {
+	for _, ending := range CompressedEndings {
+		name = strings.TrimSuffix(name, ending)
+	}
+	return name
+}
