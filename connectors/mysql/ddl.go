@@ -11,6 +11,8 @@ import (
 
 	"github.com/go-mysql-org/go-mysql/replication"
 
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
 )
@@ -117,6 +119,15 @@ func typesOf(t *table) columnTypes {
 
 // alter notes the new types of a table, and reports values that have changed without a change of their rows.
 func (c *changes) alter(ctx context.Context, t *table, at offset, e effect, strict bool) error {
+	if capture.HasCatalogTypes(c.values) {
+		now, err := describe(ctx, c.db, t.tableName)
+		if err == nil {
+			err = c.checkCatalogTypes(now)
+		}
+		if isGone := code(err) == protocol.ER_NO_SUCH_TABLE; err != nil && !isGone { // a later statement reports that
+			return err
+		}
+	}
 	types := columnTypes{}
 	maps.Copy(types, at.Source.Columns[t.String()])
 	var causes []string

@@ -51,6 +51,7 @@ func changesDefinition() catalog.Definition {
 			capture.KeyOption(),
 			convert.TagDefinition(),
 			capture.NewSnapshotOption(),
+			capture.FromCatalogOption(),
 			line.OnError("a row whose values are nested too deep for a tuple"),
 		}, tlsOptions()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},

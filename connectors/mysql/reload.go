@@ -95,6 +95,9 @@ func (c *changes) stillFits(ctx context.Context, t *table) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	if err := c.checkCatalogTypes(now); err != nil {
+		return false, err
+	}
 	isLost := func(field string) bool { return t.column(field) != nil && now.column(field) == nil }
 	return slices.Equal(now.unique[primary], t.unique[primary]) && checkSnapshot(now) == nil && !slices.ContainsFunc(c.fields, isLost), nil
 }

@@ -112,11 +112,15 @@ func readTypes(ctx context.Context, v catalog.Values, name string) (found dbtabl
 	if err != nil {
 		return found, err
 	}
+	return t.sqlTypes(), nil
+}
+
+func (t *table) sqlTypes() (found dbtable.Table) {
 	for _, c := range t.columns {
 		found.Add(c.name, c.sqlType())
 	}
 	found.Key = t.unique[primary]
-	return found, nil
+	return found
 }
 
 // sqlTypes are the types of gstorm for the kinds of columns. A TIME is a string, because it can be negative or longer than a day.

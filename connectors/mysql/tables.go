@@ -49,8 +49,25 @@ func (c *changes) describeTables(ctx context.Context) (parents map[*table][]*tab
 
 func bareName(t *table) string { return t.name }
 
-// checkFields returns an error for a name in the option fields that no table has.
+// checkCatalogTypes returns an error if the spout has its types from the catalog, and a description of its table no longer fits them.
+func (c *changes) checkCatalogTypes(now *table) error {
+	if !capture.HasCatalogTypes(c.values) {
+		return nil
+	}
+	name := c.values.Texts("tables")[0] // there is no other
+	for _, field := range c.fields {
+		if now.column(field) == nil {
+			return capture.LostColumn(name, field)
+		}
+	}
+	return capture.CheckCatalogTypes(c.values, name, now.sqlTypes())
+}
+
+// checkFields returns an error for a name in the option fields that no table has, and that of checkCatalogTypes.
 func (c *changes) checkFields() error {
+	if err := c.checkCatalogTypes(c.tables[0]); err != nil {
+		return err
+	}
 	for _, field := range c.fields {
 		if !slices.ContainsFunc(c.tables, func(t *table) bool { return t.column(field) != nil }) {
 			return broker.Permanent(fmt.Errorf("option fields: there is no column %q in %s: correct the option. If the column was renamed, a copy also needs --resnapshot", field, strings.Join(c.values.Texts("tables"), ", ")))

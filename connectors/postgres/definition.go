@@ -63,6 +63,7 @@ func changesDefinition() catalog.Definition {
 			capture.KeyOption(),
 			convert.TagDefinition(),
 			capture.NewSnapshotOption(),
+			capture.FromCatalogOption(),
 		}, rowOptions("a generated one, or one that no table has, is an error")),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},

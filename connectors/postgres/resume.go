@@ -207,7 +207,7 @@ func (c *changes) examine(ctx context.Context, table *relation, again bool) (now
 	} else if v, err = c.judge(ctx, table, was, &now); err != nil {
 		return now, v, err
 	}
-	return now, v, c.checkFields(table, nil, &now)
+	return now, v, c.checkFields(ctx, table, nil, &now)
 }
 
 // resumeAt sets the offset for a new connection. With forget it is the slot's position, because the former one may be from another history.

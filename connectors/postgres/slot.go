@@ -26,6 +26,9 @@ func (c *changes) newReader(task *gstorm.TaskContext) *slots.Reader {
 	if strings.HasPrefix(group, task.Topology+"-") {
 		r.FormerName = slotName("gstorm_" + group)
 	}
+	if group == "" && c.known { // package evolve gives it no offset of another job, except one that was reset
+		r.JobPrefix = slotName("gstorm_" + task.Topology + "_")
+	}
 	return r
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/internal/model/dbtable"
 )
 
 const (
@@ -53,7 +54,7 @@ func (c *changes) watch(ctx context.Context, tables ...*relation) error {
 		if cause := identityDrift(was, &now); cause != "" { // Connect publishes it again
 			return fmt.Errorf("table %s: %s", table.listed, cause)
 		}
-		if err := c.checkFields(table, was, &now); err != nil {
+		if err := c.checkFields(ctx, table, was, &now); err != nil {
 			return err
 		}
 		if err := c.adopt(ctx, was, &now, verdict.remedy != noRemedy); err != nil {
@@ -132,8 +133,9 @@ func (c *changes) judge(ctx context.Context, table *relation, was, now *shape) (
 	return verdict{accept, v.cause}, stop
 }
 
-// checkFields returns an error if the option fields names a column that would always be null. was is nil on connecting.
-func (c *changes) checkFields(table *relation, was, now *shape) error {
+// checkFields returns an error if the option fields names a column that would always be null, or no longer has its type from the catalog.
+// was is nil on connecting.
+func (c *changes) checkFields(ctx context.Context, table *relation, was, now *shape) error {
 	fields := c.values.Texts("fields")
 	for _, a := range now.Columns {
 		switch {
@@ -147,11 +149,34 @@ func (c *changes) checkFields(table *relation, was, now *shape) error {
 	for _, name := range fields {
 		// With several tables, fields can have the columns of all.
 		elsewhere := slices.ContainsFunc(c.tables, func(other *relation) bool { return other != table && slices.Contains(namesOf(other.columns), name) })
+		if now.column(name) == nil && capture.HasCatalogTypes(c.values) {
+			return capture.LostColumn(table.listed, name)
+		}
 		if now.column(name) == nil && !elsewhere {
 			return broker.Permanent(fmt.Errorf("option fields: table %s has no column %q: remove it, or use its new name", table.listed, name))
 		}
 	}
-	return nil
+	return c.checkCatalogTypes(ctx, table, was, now)
+}
+
+// checkCatalogTypes is capture.CheckCatalogTypes for the columns whose types have changed between two shapes. was may be nil.
+func (c *changes) checkCatalogTypes(ctx context.Context, table *relation, was, now *shape) error {
+	if !capture.HasCatalogTypes(c.values) {
+		return nil
+	}
+	var changed dbtable.Table
+	types := dataTypes{}
+	for _, a := range now.Columns {
+		if was != nil && was.column(a.Name) != nil && was.column(a.Name).Type == a.Type {
+			continue
+		}
+		t, err := types.of(ctx, c.db, a.Type)
+		if err != nil {
+			return err
+		}
+		changed.Add(a.Name, t.sqlType())
+	}
+	return capture.CheckCatalogTypes(c.values, table.listed, changed)
 }
 
 // adopt completes a shape from the catalog with what only the spout knows. afresh is true if the table's rows do not follow from was and the log.

@@ -427,6 +427,65 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 	}
 }
 
+const paidQuantities = `from gostorm import Builtin, Topology, table
+
+
+class Shop(Topology):
+    orders = table(Builtin.spec("%[1]s_changes", url=%[2]q, tables="orders", fields=["id", "customer_id", "quantity"]), key="id")
+    orders.group_by("customer_id").sum("quantity", "total").to(Builtin.spec("file", path=%[3]q, replace=True))
+`
+
+// hasText returns a check for shop.until.
+func hasText(path, want string) func() string {
+	return func() string {
+		text, _ := os.ReadFile(path) // it may not exist yet
+		return map[bool]string{false: fmt.Sprintf("the file has %q", text)}[strings.Contains(string(text), want)]
+	}
+}
+
+var advisedRebuild = regexp.MustCompile(`--rebuild [\w.]+`)
+
+func TestAJobStopsBeforeAColumnHasAnotherTypeFromTheCatalog(t *testing.T) {
+	harness.Slow(t, "half a minute")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "totals.csv")
+			s.run(s.source, "DELETE FROM orders; INSERT INTO orders (id, customer_id, quantity) VALUES (1, 1, 10)")
+			s.copy = s.newJob("shop.py", fmt.Sprintf(paidQuantities, kind, s.source.url, path))
+			s.until(hasText(path, "1,10\n"))
+			s.run(s.source, s.dialect("ALTER TABLE orders ALTER quantity TYPE DECIMAL(8, 2)", "ALTER TABLE orders MODIFY quantity DECIMAL(8, 2)"))
+			s.exec(s.source, "INSERT INTO orders (id, customer_id, quantity) VALUES (2, 1, 9.99)")
+			<-s.copy.ended
+			if log := s.copy.log(); !strings.Contains(log, "the column quantity has the type DECIMAL now") || strings.Contains(log, "dead letter") {
+				t.Fatal(log)
+			}
+			s.copy.start(false)
+			<-s.copy.ended
+			s.copy.flags = strings.Fields(advisedRebuild.FindString(s.copy.log()))
+			s.copy.start(false)
+			s.until(hasText(path, "1,19.99\n"))
+		})
+	}
+}
+
+func TestATableKeepsItsSlotUnderAnotherID(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	s, path := newShop(t, startServer(t, postgres), nil), filepath.Join(t.TempDir(), "totals.csv")
+	s.run(s.source, "DELETE FROM orders; INSERT INTO orders (id, customer_id, quantity) VALUES (1, 1, 10)")
+	job := fmt.Sprintf(paidQuantities, postgres, s.source.url, path)
+	s.copy = s.newJob("shop.py", job)
+	s.until(hasText(path, "1,10\n"))
+	must(t, s.copy.cmd.Process.Signal(os.Interrupt))
+	<-s.copy.ended
+	s.exec(s.source, "INSERT INTO orders (id, customer_id, quantity) VALUES (2, 1, 5)")
+	must(t, os.WriteFile(s.copy.file, []byte(strings.ReplaceAll(job, "    orders", "    sales")), 0o600))
+	s.copy.start(false)
+	s.until(hasText(path, "1,15\n"))
+	if slots := s.query(s.source, "SELECT slot_name FROM pg_replication_slots"); len(slots) != 1 || !strings.Contains(s.copy.log(), "from=orders") {
+		t.Errorf("the slots are %v, and the log has:\n%s", slots, s.copy.log())
+	}
+}
+
 func TestAQueryHasOneSlotAndNamesWhatItRoundsOrDrops(t *testing.T) {
 	harness.Slow(t, "ten seconds")
 	server := startServer(t, postgres)

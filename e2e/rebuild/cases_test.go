@@ -190,6 +190,14 @@ func TestAResetOfASharedSourceIsAnnounced(t *testing.T) {
 	j.plans(true, "count twice in spent.sql, sums.sink", "--reset-state", "orders")
 }
 
+func TestAResetOfAQueryAndOneOfItsSourcesNamesTheOther(t *testing.T) {
+	const refunds = "CREATE TABLE refunds (shop STRING, cents BIGINT) WITH ('connector' = 'filesystem', 'path' = 'refunds.json');"
+	j := newScript(t, refunds+"CREATE MATERIALIZED VIEW spent AS SELECT sum(cents) AS cents FROM (SELECT cents FROM orders UNION ALL SELECT -cents FROM refunds)")
+	j.write("refunds.json", order("a", 1, 1))
+	j.finish()
+	j.plans(true, "spent.sql is reset, and lacks the earlier rows of refunds", "--reset-state", "orders", "--reset-state", "spent.sql")
+}
+
 func TestARebuildSupersedesDeadLetters(t *testing.T) {
 	j := newScript(t, strings.Replace(spent, "sum(cents)", "sum(12 / (cents - 1))", 1))
 	j.finish("--set", "gstorm.retry.max=1")

@@ -315,7 +315,7 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 		}
 	}
 	switch {
-	case o.needsGroup() && o.Group != n.Group:
+	case o.needsGroup() && o.Group != n.Group && !d.movesWithSlot(o, n):
 		d.fail("the offsets of spout %s only apply to the group %s, and it has the group %s now: set its option group to %[2]s, or add %[4]s", n.ID, o.Group, n.Group, flag(Reset, o.ID))
 	case name == timersState && d.lacksInput(o, d.next[o], name) != "":
 		d.fail("%s has tuples that wait for timers, and %s: run the former version until they are handled, or add %s", o.ID, d.lacksInput(o, d.next[o], name), flag(Reset, from.String()))

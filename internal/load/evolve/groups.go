@@ -1,7 +1,10 @@
 package evolve
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/value/trait"
@@ -9,6 +12,22 @@ import (
 
 // needsGroup reports whether the offsets in a checkpoint are not enough for a spout to resume under another group.
 func (d *part) needsGroup() bool { return trait.OfSpout(d.Class).Has(trait.NeedsGroup) }
+
+// movesWithSlot reports whether a spout has another default group only because of its new ID, and resumes at the replication slot that its offset
+// names. That of 0.4 names none.
+func (d *deciding) movesWithSlot(o, n *part) bool {
+	job, isDefault := strings.CutSuffix(n.Group, "-"+n.ID)
+	if !isDefault || n.of.Implementation.Options["group"] != nil || o.Group != job+"-"+o.ID {
+		return false
+	}
+	for _, text := range cmp.Or(d.inv.components[o.ID], &holdings{}).cut {
+		var offset struct{ Holder struct{ Slot string } }
+		if json.Unmarshal(text, &offset) == nil && offset.Holder.Slot != "" {
+			return true
+		}
+	}
+	return false
+}
 
 // Regrouped returns a refusal for each spout whose rename would change its default group, so that it would read its source again or miss a part
 // of it. checkpoints says that the running version has some, which hold the offsets of most spouts.

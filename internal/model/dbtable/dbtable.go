@@ -24,6 +24,9 @@ import (
 // askWithin limits the wait for a database.
 const askWithin = 15 * time.Second
 
+// Option is set on a spout of captured changes whose option types is from Find.
+const Option = "from_catalog"
+
 // Table is what a spout can emit of a table.
 type Table struct {
 	Columns gstorm.Fields // in the order of the catalog

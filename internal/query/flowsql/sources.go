@@ -98,6 +98,9 @@ func takeCatalogTypes(spout *gstorm.Component) gstorm.Problems {
 		}
 	}
 	options[gstorm.TypesOption], spout.KeepsTypes = types, true
+	if trait.OfSpout(spout.Implementation.Name).Has(trait.Captures) {
+		options[dbtable.Option] = true
+	}
 	return nil
 }
 

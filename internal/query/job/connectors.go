@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/model/dbtable"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/query/sample"
 	"github.com/gstorm/gstorm/internal/sql/planner"
@@ -219,7 +220,9 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 		o["metadata"] = metadata
 	}
 	if c.completed[t.Table] != "" {
-		o[gstorm.TypesOption] = typesOf(t)
+		if o[gstorm.TypesOption] = typesOf(t); trait.OfSpout(builtin).Has(trait.Captures) {
+			o[dbtable.Option] = true
+		}
 	}
 	id = c.spoutID(id)
 	config := gstorm.Config{}

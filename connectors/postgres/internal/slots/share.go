@@ -24,11 +24,13 @@ const WithChildren = `WITH RECURSIVE tree(oid) AS (SELECT to_regclass($1)::oid U
 
 // Reader is a spout that needs a slot. Its exported fields do not change once its siblings know it.
 type Reader struct {
-	Name       string    // of the slot that it has by itself
-	FormerName string    // that it had if its option group is the one that a rename of the spout asks for; otherwise ""
-	HasGroup   bool      // the user has chosen Name
-	Tables     []string  // as in the option tables
-	Stored     *Evidence // nil: it has no offset
+	Name       string // of the slot that it has by itself
+	FormerName string // that it had if its option group is the one that a rename of the spout asks for; otherwise ""
+	// JobPrefix begins the names of all spouts of its job, if the reader may have had another ID when it stored its offset; otherwise it is "".
+	JobPrefix string
+	HasGroup  bool      // the user has chosen Name
+	Tables    []string  // as in the option tables
+	Stored    *Evidence // nil: it has no offset
 
 	assigning sync.Mutex // that of the first sibling guards share of all
 	share     *Share
@@ -39,7 +41,9 @@ func (r *Reader) StoredSlot() string {
 	if r.Stored == nil {
 		return ""
 	}
-	if name := r.Stored.ownName(); name == "" || name != r.Name && name != r.FormerName {
+	name := r.Stored.ownName()
+	hasMoved := r.JobPrefix != "" && strings.HasPrefix(name, r.JobPrefix)
+	if isOwn := name == r.Name || name == r.FormerName || hasMoved; name == "" || !isOwn {
 		return ""
 	}
 	return r.Stored.Slot
