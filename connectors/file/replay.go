@@ -168,7 +168,11 @@ func (r *replayed) count(label string, offset int64) {
 func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	search := finder{patterns: r.patterns, links: r.links}
 	r.dropGone(&search)
-	for _, what := range r.clauses() {
+	if gone := r.clauses(); len(gone) > 0 {
+		what := gone[0]
+		if len(gone) > 1 {
+			what += fmt.Sprintf("; and %d more", len(gone)-1)
+		}
 		if err := task.Missing(what); err != nil {
 			return err
 		}

@@ -432,14 +432,22 @@ const paidQuantities = `from gostorm import Builtin, Topology, table
 
 class Shop(Topology):
     orders = table(Builtin.spec("%[1]s_changes", url=%[2]q, tables="orders", fields=["id", "customer_id", "quantity"]), key="id")
-    orders.group_by("customer_id").sum("quantity", "total").to(Builtin.spec("file", path=%[3]q, replace=True))
+    orders.group_by("customer_id").sum("quantity", "total").to(Builtin.spec("%[1]s", url=%[3]q, table="totals"))
 `
 
-// hasText returns a check for shop.until.
-func hasText(path, want string) func() string {
-	return func() string {
-		text, _ := os.ReadFile(path) // it may not exist yet
-		return map[bool]string{false: fmt.Sprintf("the file has %q", text)}[strings.Contains(string(text), want)]
+// newTotals starts the job paidQuantities on one order, and returns the check for a total.
+func newTotals(t *testing.T, kind string) (s *shop, job string, hasTotal func(want string) func() string) {
+	server := startServer(t, kind)
+	s = newShop(t, server, server)
+	s.run(s.source, "DELETE FROM orders; INSERT INTO orders (id, customer_id, quantity) VALUES (1, 1, 10)")
+	s.exec(s.target, "CREATE TABLE totals (customer_id BIGINT PRIMARY KEY, total DECIMAL(10, 2))")
+	job = fmt.Sprintf(paidQuantities, kind, s.source.url, s.target.url)
+	s.copy = s.newJob("shop.py", job)
+	return s, job, func(want string) func() string {
+		return func() string {
+			got := s.query(s.target, "SELECT total FROM totals")
+			return map[bool]string{false: fmt.Sprint("the totals are ", got)}[slices.Equal(got, []string{want})]
+		}
 	}
 }
 
@@ -449,10 +457,8 @@ func TestAJobStopsBeforeAColumnHasAnotherTypeFromTheCatalog(t *testing.T) {
 	harness.Slow(t, "half a minute")
 	for _, kind := range []string{postgres, mysql} {
 		t.Run(kind, func(t *testing.T) {
-			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "totals.csv")
-			s.run(s.source, "DELETE FROM orders; INSERT INTO orders (id, customer_id, quantity) VALUES (1, 1, 10)")
-			s.copy = s.newJob("shop.py", fmt.Sprintf(paidQuantities, kind, s.source.url, path))
-			s.until(hasText(path, "1,10\n"))
+			s, _, hasTotal := newTotals(t, kind)
+			s.until(hasTotal("10.00"))
 			s.run(s.source, s.dialect("ALTER TABLE orders ALTER quantity TYPE DECIMAL(8, 2)", "ALTER TABLE orders MODIFY quantity DECIMAL(8, 2)"))
 			s.exec(s.source, "INSERT INTO orders (id, customer_id, quantity) VALUES (2, 1, 9.99)")
 			<-s.copy.ended
@@ -463,24 +469,21 @@ func TestAJobStopsBeforeAColumnHasAnotherTypeFromTheCatalog(t *testing.T) {
 			<-s.copy.ended
 			s.copy.flags = strings.Fields(advisedRebuild.FindString(s.copy.log()))
 			s.copy.start(false)
-			s.until(hasText(path, "1,19.99\n"))
+			s.until(hasTotal("19.99"))
 		})
 	}
 }
 
 func TestATableKeepsItsSlotUnderAnotherID(t *testing.T) {
 	harness.Slow(t, "ten seconds")
-	s, path := newShop(t, startServer(t, postgres), nil), filepath.Join(t.TempDir(), "totals.csv")
-	s.run(s.source, "DELETE FROM orders; INSERT INTO orders (id, customer_id, quantity) VALUES (1, 1, 10)")
-	job := fmt.Sprintf(paidQuantities, postgres, s.source.url, path)
-	s.copy = s.newJob("shop.py", job)
-	s.until(hasText(path, "1,10\n"))
+	s, job, hasTotal := newTotals(t, postgres)
+	s.until(hasTotal("10.00"))
 	must(t, s.copy.cmd.Process.Signal(os.Interrupt))
 	<-s.copy.ended
 	s.exec(s.source, "INSERT INTO orders (id, customer_id, quantity) VALUES (2, 1, 5)")
 	must(t, os.WriteFile(s.copy.file, []byte(strings.ReplaceAll(job, "    orders", "    sales")), 0o600))
 	s.copy.start(false)
-	s.until(hasText(path, "1,15\n"))
+	s.until(hasTotal("15.00"))
 	if slots := s.query(s.source, "SELECT slot_name FROM pg_replication_slots"); len(slots) != 1 || !strings.Contains(s.copy.log(), "from=orders") {
 		t.Errorf("the slots are %v, and the log has:\n%s", slots, s.copy.log())
 	}

@@ -47,13 +47,15 @@ func (v verdict) differences() (found []string) {
 	return found
 }
 
-// verifyUnderTraffic feeds the job for as long as verify runs.
-func (s *shop) verifyUnderTraffic() (v verdict) {
+func (s *shop) verifyUnderTraffic() verdict { return s.verifyWhile(func() { s.feed() }) }
+
+// verifyWhile feeds the job for as long as verify runs.
+func (j *job) verifyWhile(feed func()) (v verdict) {
 	done := make(chan struct{})
 	var verifying sync.WaitGroup
 	verifying.Go(func() {
 		defer close(done)
-		v = s.verify()
+		v = j.verify()
 	})
 	defer verifying.Wait()
 	for {
@@ -61,7 +63,7 @@ func (s *shop) verifyUnderTraffic() (v verdict) {
 		case <-done:
 			return v
 		case <-time.After(40 * time.Millisecond):
-			s.feed()
+			feed()
 		}
 	}
 }
@@ -70,7 +72,7 @@ func (s *shop) verifyAndRepair(flags ...string) {
 	s.start(flags...)
 	for range *edits {
 		s.agree()
-		if v := s.verifyUnderTraffic(); !v.Equal {
+		if v := s.verifyUnderTraffic(); !v.Equal && (v.differences() != nil || !strings.Contains(v.text, "rows meanwhile: stop the job")) {
 			s.Fatalf("a healthy job differs:\n%s\n%s", v.text, s.read(s.file))
 		}
 		s.db("INSERT INTO steady VALUES ('ghost', 1, 1)")
@@ -151,5 +153,26 @@ func BenchmarkVerify(b *testing.B) {
 			}
 			b.ReportMetric(seconds["run"]/seconds["verify"], "rate-ratio")
 		})
+	}
+}
+
+func TestABusyTotalIsOnlyEqualIfItWasRight(t *testing.T) {
+	const job = "CREATE TABLE orders (cents INT) WITH ('connector' = 'filesystem', 'path' = 'in.json', 'follow' = 'true', 'poll' = '0.01');" +
+		"CREATE TABLE total (k INT PRIMARY KEY, cents BIGINT) WITH ('connector' = 'sqlite', 'path' = 'out.db', 'table' = 'total');" +
+		"INSERT INTO total SELECT 1, sum(cents) FROM orders"
+	j := newJob(t, "job.sql")
+	j.write(j.file, job)
+	j.write("in.json", `{"cents": 1}`+"\n")
+	j.finish("--catch-up")
+	j.start()
+	feed := func() { j.append("in.json", `{"cents": 1}`+"\n") }
+	for attempt := 1; !j.verifyWhile(feed).Equal; attempt++ { // a checkpoint can have tuples in flight
+		if attempt == 5 {
+			t.Fatal("a right total is never equal")
+		}
+	}
+	j.write(j.file, strings.Replace(job, "sum(cents)", "sum(cents) + 1000000", 1))
+	if v := j.verifyWhile(feed); v.Equal {
+		t.Fatalf("a wrong total is equal:\n%s", v.text)
 	}
 }

@@ -1,6 +1,7 @@
 package sinkcore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/rowdiff"
-	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // The rows that a table should have go to a temporary table with the same types, and the database compares the two. So values are converted
@@ -53,7 +53,7 @@ type comparer struct {
 }
 
 // Compare implements history.Comparer.
-func (s *databaseSink) Compare(ctx context.Context, r history.Result, sources []string, written func() iter.Seq2[*gstorm.Tuple, error]) (tables []rowdiff.Table, err error) {
+func (s *databaseSink) Compare(ctx context.Context, r history.Result, sources []string, written func() (history.Writes, error)) (tables []rowdiff.Table, err error) {
 	defer func() { _ = s.writer.Close() }() // it has only made temporary tables
 	c := &comparer{databaseWriter: s.writer, types: r.Task.Sources[0].Types}
 	if err := c.Database.Connect(ctx, r.Task); err != nil {
@@ -70,7 +70,11 @@ func (s *databaseSink) Compare(ctx context.Context, r history.Result, sources []
 		}
 	}
 	if slices.ContainsFunc(c.tables, func(t *comparison) bool { return !t.found.IsEmpty() }) {
-		if err := c.exclude(ctx, written()); err != nil {
+		writes, err := written()
+		if err == nil && writes.Later != nil {
+			err = cmp.Or(c.confirm(ctx, writes.Earlier), c.exclude(ctx, writes.Later))
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -315,63 +319,6 @@ func (t *comparison) compareCounts(ctx context.Context, inRange string) error {
 			t.found.Add(nil, row)
 		}
 	})
-}
-
-// exclude removes the differences of the rows that some tuples change.
-func (c *comparer) exclude(ctx context.Context, written iter.Seq2[*gstorm.Tuple, error]) error {
-	for tuple, err := range written {
-		if err != nil {
-			return err
-		}
-		change, err := c.read(ctx, tuple)
-		if err != nil {
-			return err
-		}
-		if change == nil {
-			continue
-		}
-		if change.Operation == broker.Truncate || change.Operation == rowkind.SweepRows {
-			return fmt.Errorf("table %s was emptied or loaded again meanwhile", change.Table.ID)
-		}
-		t, err := c.of(ctx, change.Table, change.Columns)
-		if err == nil && t.changed == nil {
-			t.changed, err = c.newSet(ctx, t)
-		}
-		if err == nil {
-			err = t.noteChange(ctx, change)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	for _, t := range c.tables {
-		if t.changed == nil || t.found == nil {
-			continue
-		}
-		own, _ := t.changed.Names()
-		err := t.changed.flush(ctx)
-		if err == nil {
-			err = t.changed.Query(ctx, fmt.Sprintf("SELECT %s FROM %s w", strings.Join(t.texts("w"), ", "), own), func(texts [][]byte) { t.found.Exclude(rowOf(texts)) })
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// noteChange adds the keys that a change concerns to t.changed.
-func (t *comparison) noteChange(ctx context.Context, change *Change) (err error) {
-	if len(t.table.Key) == 0 {
-		return t.changed.add(ctx, t.valuesOf(change.Columns, change.Values))
-	}
-	if change.Operation == broker.Delete || change.Moves() {
-		err = t.changed.add(ctx, t.valuesOf(t.table.Key, change.Key))
-	}
-	if err != nil || change.Removes() {
-		return err
-	}
-	return t.changed.add(ctx, t.valuesOf(t.table.Key, change.NewKey()))
 }
 
 // batchedSet adds rows to a set in batches.

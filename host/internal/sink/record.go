@@ -155,7 +155,8 @@ func (o *Outbox) Compare(writer string, r gstorm.Record) (warning string, err er
 	}
 	warning, m := s.compare(r)
 	if isRestored && warning == "" {
-		warning = "the target lacks batches that were written to it, as after a restore; the run continues, because its rebuild writes the rows again"
+		warning = "the target lacks batches that were written to it, as after a restore; the run continues, because its rebuild writes the rows again. " +
+			"With --since, earlier rows stay as they were restored, without the changes by late rows since then: choose a time before the oldest such row"
 	}
 	if m != nil {
 		m.Writer = writer

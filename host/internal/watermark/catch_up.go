@@ -8,7 +8,8 @@ import (
 	"github.com/gstorm/gstorm/host/progress"
 )
 
-// In a run that catches up, only data advances the watermark: a spout is neither idle nor at the end of time when it has no more tuples.
+// In a run that catches up, only data advances the watermark: a spout is neither idle nor at the end of time when it has no more tuples. The exception
+// is a file of versions, such as prices: its last row holds until further notice, so a temporal join would otherwise wait for the next change.
 
 // quietPeriod is how long a spout that can't tell whether it has caught up must have had no tuple. It may fetch them in the background.
 const quietPeriod = time.Second
@@ -59,7 +60,7 @@ func (l *Spout) CatchUpStatus() (caughtUp, unreachable bool) {
 func (k *Keeper) reportCatchingUp(l *Spout) progress.Report {
 	done := l.catching.done.Load()
 	othersEmit := slices.ContainsFunc(k.spouts, func(other *Spout) bool { return other.task.Component == l.task.Component && other.spout.Emitted() > 0 })
-	report := l.tracker.ReportTime(done && othersEmit && l.spout.Emitted() == 0)
+	report := l.tracker.ReportTime(done && (l.hasVersions || othersEmit && l.spout.Emitted() == 0))
 	if done {
 		report.Reached = progress.End
 	}

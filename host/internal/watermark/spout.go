@@ -57,6 +57,8 @@ type Spout struct {
 	catching   catchingUp
 	isTable    bool // lookups wait until it is loaded
 
+	hasVersions bool // see plan.Plan.OnlyFeedsVersions
+
 	source *gstorm.Source // of the last tuple
 	timed  bool           // its fields have an event time
 	field  int            // the index of that; -1: it is no single field
@@ -69,6 +71,7 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 	if k != nil {
 		l.started, l.clock, l.watermarks = k.started, k.clock, newTupleWatermarks(l)
 		l.clockWatch = newClockWatch(k.plan, task, config.Reader)
+		l.hasVersions = k.plan.OnlyFeedsVersions(task.Component)
 		k.spouts = append(k.spouts, l)
 		k.watchTable(l)
 	}

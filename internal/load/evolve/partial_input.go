@@ -264,7 +264,7 @@ func (r *rebuilding) warnOfNewStep(n *part) {
 // recounting returns the first components after one that keep what they have got before.
 func (r *rebuilding) recounting(id string, seen map[string]bool) (ids []string) {
 	for _, e := range r.edgesFrom(id) {
-		replacesRows := r.inputOf(e).Changes || r.isReloadedLookup(e)
+		replacesRows := r.inputOf(e).Changes || r.isReloadedLookup(e) || r.version.OnlyFeedsVersions(r.version.Component(id))
 		if seen[e.To] || r.branch[e.To] || replacesRows {
 			continue
 		}

@@ -223,7 +223,9 @@ func expires(c *plan.Component) bool {
 // addWatermark notes how far the former version of a bolt had emitted.
 func (r *rebuilding) addWatermark(id string) {
 	whole := r.branch[id] || slices.Contains(r.spec.Copies, id)
-	if !whole || !r.part(id).of.ToldTime() || !r.hasEventTime(id) || r.traitsOf(id).Updating && !r.traitsOf(id).Windows {
+	traits := r.traitsOf(id)
+	emitsAtOnce := traits.Updating && !traits.Windows && !traits.Delays
+	if !whole || !r.part(id).of.ToldTime() || !r.hasEventTime(id) || emitsAtOnce {
 		return
 	}
 	o := r.former(id)
@@ -233,6 +235,8 @@ func (r *rebuilding) addWatermark(id string) {
 		}
 	}
 	// What the end of the input has flushed stays open in the branch, unless a sink keeps it. A copy gets no later chance to emit it.
+	// Rows that only waited for the watermark have to pass the gates too, or their results would count as obsolete, and then as new.
+	onlyDelays := traits.Delays && !traits.Windows
 	flushes := !r.branch[id] || r.continuesAfter(id) || r.compared != nil
 	if o == nil || !o.stateful() {
 		if flushes && r.hasReadAll(id) {
@@ -245,7 +249,7 @@ func (r *rebuilding) addWatermark(id string) {
 		r.doubt(consent.Cut, "the former version was stopped while %s was emitting the results of its watermark, so some would be missed or repeated: run that version until they are written", o.ID)
 	}
 	switch {
-	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()), h.ended && r.keepsFlushedWindows(id):
+	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()), h.ended && (onlyDelays || r.keepsFlushedWindows(id)):
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark

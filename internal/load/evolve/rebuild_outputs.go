@@ -85,21 +85,26 @@ type result struct {
 	boundsDeletes bool              // it can delete only the rows from a time on
 	isTotal       bool              // each of its rows can depend on input of any age
 	hasState      bool              // a row is computed from several events
+	totalsCalls   bool              // see Plan.TotalsCalls
+	remembers     string            // see job.Traits.Remembers
 }
 
 // noteResult adds the result of an exit to the plan, and gives the exit the range of --since.
 func (r *rebuilding) noteResult(exit *plan.Exit) result {
-	aggregates, accumulates := false, false
+	aggregates, accumulates, remembers := false, false, ""
 	for _, id := range r.upstream(exit.From) {
 		n, traits := r.part(id), r.traitsOf(id)
 		counts := n.Kind == "count" || n.Class == "persistent_aggregate"
 		aggregates = aggregates || counts || traits.Aggregates
 		accumulates = accumulates || traits.Accumulates || len(n.States) > 0 && !counts
+		remembers = cmp.Or(remembers, traits.Remembers)
 	}
-	found, to := result{output: exit.To, hasState: aggregates || accumulates || r.afterWindows(exit.From)}, r.part(exit.To)
+	found, to := result{output: exit.To, remembers: remembers, hasState: aggregates || accumulates || r.afterWindows(exit.From)}, r.part(exit.To)
 	if exit.Upserts && to.Kind != codeKind {
 		found.time = r.timeOf(*exit, !found.hasState)
 	}
+	isCode := func(id string) bool { return !r.part(id).Builtin && r.part(id).Kind != spoutKind }
+	found.totalsCalls = (aggregates || accumulates) && slices.ContainsFunc(r.upstream(exit.From), isCode)
 	found.isTotal = accumulates || aggregates && found.time == nil
 	if found.time != nil {
 		isDatabase := to.of.Implementation.Options["upsert"] != nil

@@ -107,6 +107,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		p.guardAgainst(missing)
 		p.doubtTotals()
 	}
+	p.warnOfEarlierLookups()
 	if p.withoutFills != nil && p.Err() != nil && !p.isUnsurveyed {
 		p.giveUpFills(s, strict)
 		return
@@ -184,6 +185,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		return
 	case isAfterGaps:
 		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part")
+		p.undatedGaps = cause
 		return
 	case missing.hasEdits:
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
@@ -237,7 +239,25 @@ func (p *Plan) doubtTotals() {
 	siblings := strings.Join(append([]string{""}, p.siblings...), ". ") // a refused plan shows no warnings
 	for _, r := range p.results {
 		if r.isTotal {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input", plan.ShortName(r.output)) + siblings})
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can", plan.ShortName(r.output)) + siblings})
+		} else if r.remembers != "" {
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new. "+
+				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.remembers)})
+		}
+	}
+}
+
+// EarlierLookups is the rest of a sentence about an output with lookups, for which ReachesBeforeRange holds.
+const EarlierLookups = "has rows that also cover the time before --since, and all their input is computed with what the lookup table has now. " +
+	"To keep former prices, give that table the times from which they are valid, and join by these"
+
+func (p *Plan) warnOfEarlierLookups() {
+	if !slices.ContainsFunc(p.doubted, func(d consent.Doubt) bool { return d.Reason == consent.Lookups }) {
+		return
+	}
+	for _, r := range p.results {
+		if p.ReachesBeforeRange(r.output) {
+			p.Warnings = append(p.Warnings, plan.ShortName(r.output)+" "+EarlierLookups)
 		}
 	}
 }
@@ -288,6 +308,21 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 // Snapshots returns the spouts of the rebuild that give their current rows, and not those of the checkpoint. It follows Survey.
 func (p *Plan) Snapshots() []string { return p.snapshots }
 
+// UndatedGaps returns what is gone of the history, if only --since says that it is before the range; otherwise "". It follows Survey.
+func (p *Plan) UndatedGaps() string { return p.undatedGaps }
+
+// ReachesBeforeRange reports whether a row of an output also covers input from before --since, as that of a month or an all-time total does.
+func (p *Plan) ReachesBeforeRange(output string) bool {
+	return p.since != "" && slices.ContainsFunc(p.rebuild.Exits, func(e plan.Exit) bool {
+		return e.To == output && e.Upserts && (e.Range == nil || e.Range.Begun < e.Range.Asked)
+	})
+}
+
+// TotalsCalls reports whether the rows of an output are running totals of what the user's code has returned.
+func (p *Plan) TotalsCalls(output string) bool {
+	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.totalsCalls })
+}
+
 // Calls returns the bolts of the rebuild that are the user's code.
 func (p *Plan) Calls() []string { return p.calls }
 
@@ -335,6 +370,7 @@ type rebuildPlan struct {
 	calls        []string // see Calls
 	snapshots    []string // see Snapshots
 	siblings     []string // see warnOfSiblings
+	undatedGaps  string   // see UndatedGaps
 	isUnsurveyed bool     // a source has not answered
 
 	unfilled     []newTable // they only get new input

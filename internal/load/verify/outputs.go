@@ -101,7 +101,11 @@ func (v *verification) judge(p *evolve.Plan, output *Output) string {
 		}
 		output.caveats = append(output.caveats, d.Text)
 	}
-	output.snapshots = p.Snapshots()
+	if gaps := p.UndatedGaps(); gaps != "" {
+		output.caveats = append(output.caveats, gaps+". The source can't tell the times of those rows. If one is in the range, the table may be right and its repair wrong: choose a later --since")
+	}
+	looksUp := slices.ContainsFunc(p.Doubts(), func(d consent.Doubt) bool { return d.Reason == consent.Lookups })
+	output.snapshots, output.hasEarlierLookups = p.Snapshots(), looksUp && p.ReachesBeforeRange(output.id)
 	return ""
 }
 

@@ -15,6 +15,9 @@ import (
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
+// earlierRows is the note for a repair with lookups and without a range.
+const earlierRows = "rows from before a change of that table may be right as they are: verify with --since and the time of that change leaves them out"
+
 // planRepair sets Report.Repair, and adds to each output that differs what the user has to know before.
 func (v *verification) planRepair() {
 	var rebuilt []*Output
@@ -29,6 +32,9 @@ func (v *verification) planRepair() {
 		_, isKeyed := tables.SinkKey(&sink.Component)
 		isCopy := sink.Implementation.Options["changes"] == true && v.isCopyOfCaptured(from)
 		switch {
+		case output.hasEarlierLookups:
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves it out, because it may be right. It %s. If the table has not changed, add --rebuild %s yourself", evolve.EarlierLookups, output.Name))
+			continue
 		case isCopy:
 			v.resnapshot(output)
 			continue
@@ -199,8 +205,8 @@ func (v *verification) rebuild(outputs []*Output) {
 		losesInput := d.Reason == consent.Gaps || d.Reason == consent.Totals // consent to compare is none to overwrite
 		if losesInput || !v.accepts(d.Reason) {
 			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
-			if d.Reason == consent.Lookups {
-				outputs[0].Notes = append(outputs[0].Notes, "rows from before a change of that table may be right as they are: verify with --since and the time of that change leaves them out")
+			if d.Reason == consent.Lookups && !slices.Contains(outputs[0].Notes, earlierRows) && v.repairSince(outputs) == "" {
+				outputs[0].Notes = append(outputs[0].Notes, earlierRows)
 			}
 			continue
 		}

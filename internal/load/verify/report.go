@@ -3,6 +3,7 @@ package verify
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,9 @@ import (
 
 // longestValue is how many characters of a value an example shows.
 const longestValue = 60
+
+// sinkID matches the default IDs of a flow's sinks, which do not tell their tables.
+var sinkID = regexp.MustCompile(`^(postgres|mysql|sqlite)(_\d+)?$`)
 
 // Report is the result of Run.
 type Report struct {
@@ -43,6 +47,8 @@ type Output struct {
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool
 	reliableFrom string // the first time after the earliest result, if the table has older rows
+
+	hasEarlierLookups bool // see evolve.EarlierLookups
 }
 
 // Differs reports whether one of its tables has a missing, extra or different row.
@@ -91,7 +97,7 @@ func (r *Report) Lines() (lines []string) {
 
 func (o *Output) describe(t rowdiff.Table) (lines []string) {
 	head := o.Name
-	if len(o.Tables) > 1 {
+	if isNamedAfterConnector := sinkID.MatchString(o.Name); len(o.Tables) > 1 || isNamedAfterConnector {
 		head += ", table " + t.Name
 	}
 	rows := stats.Quantity(int(t.Rows), "row")
@@ -104,7 +110,7 @@ func (o *Output) describe(t rowdiff.Table) (lines []string) {
 		head += ": equal, " + rows
 	}
 	if t.Changed > 0 {
-		head += fmt.Sprintf("; not counting %d that the job has written meanwhile", t.Changed)
+		head += fmt.Sprintf("; not counting %d that the job has written meanwhile, which could not be compared", t.Changed)
 	}
 	lines = []string{head}
 	for _, e := range t.Examples {

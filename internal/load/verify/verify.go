@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/load/survey"
@@ -35,6 +36,9 @@ import (
 
 // progressEvery is the time between two calls of Options.Progress.
 const progressEvery = 200 * time.Millisecond
+
+// mostAttempts is gstorm.RetryMax for a job that retries for ever. Nobody would fix the code of a verify that is stuck on an old row.
+const mostAttempts = 5
 
 // Options configure Run. All must be set, except for Names.
 type Options struct {
@@ -68,6 +72,9 @@ type verification struct {
 // Run compares the tables of a topology, which was loaded with whole queries. A table that can't be compared is a part of the report, and no error.
 func Run(ctx context.Context, l *launch.Loaded, o Options) (_ *Report, err error) {
 	v := &verification{Options: o, loaded: l}
+	if most, _, _ := l.Topology.Config.Int(gstorm.RetryMax); most == 0 { // it was validated
+		l.Topology.Config = l.Topology.Config.Merge(gstorm.Config{gstorm.RetryMax: mostAttempts})
+	}
 	if v.version, err = plan.Build(l.Topology, "", nil); err != nil {
 		return nil, err
 	}
@@ -104,6 +111,7 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 			err = v.recompute(ctx)
 		}
 		if err == nil {
+			v.noteTotalsOfCode()
 			v.planRepair()
 		}
 		return err
@@ -147,6 +155,17 @@ func (v *verification) recompute(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// noteTotalsOfCode says of the first equal table with totals of the user's code what its equality does not show.
+func (v *verification) noteTotalsOfCode() {
+	for _, output := range v.report.Outputs {
+		if output.Tables != nil && !output.Differs() && v.plan.TotalsCalls(output.id) {
+			output.Notes = append(output.Notes, "the job's running totals are not compared. If you have edited your code and corrected rows by hand, "+
+				"their next change brings the former values back: --rebuild "+output.Name+" corrects both")
+			return
+		}
+	}
 }
 
 // noteFailures names the dead letters of the computation as a possible cause of differences.
@@ -193,19 +212,27 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	if err != nil {
 		output.Tables, output.NotCompared = nil, v.connectors.Secrets.Error(err).Error()
 	}
+	if i := slices.IndexFunc(output.Tables, isMostlyChanged); i >= 0 && !output.Differs() {
+		output.NotCompared = fmt.Sprintf("the job has written %d of its %d rows meanwhile: stop the job, and verify again", output.Tables[i].Changed, output.Tables[i].Rows)
+		output.Tables = nil
+		return
+	}
 	if hasOlderRows(output.Tables, result.Earliest) {
 		output.reliableFrom = result.Next.Value
 		output.Notes = append(output.Notes, fmt.Sprintf("it has rows from before %s %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone",
 			result.Earliest.Field, result.Earliest.Value))
 	}
 	if v.hasOpenWindows(id) && err == nil {
-		note := "windows that are still open are not compared"
+		note := "windows that are still open, and rows that wait for the watermark, are not compared"
 		if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, id) }) {
 			note += ": if your code has changed since they opened, --rebuild " + output.Name + " computes them again"
 		}
 		output.Notes = append(output.Notes, note)
 	}
 }
+
+// isMostlyChanged reports whether so few rows of a table were compared that their equality says little.
+func isMostlyChanged(t rowdiff.Table) bool { return 2*t.Changed > t.Rows }
 
 // hasOlderRows reports whether a table has an extra row before the earliest one of its result, which may be nil.
 func hasOlderRows(tables []rowdiff.Table, earliest *history.Bound) bool {

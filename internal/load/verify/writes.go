@@ -1,14 +1,11 @@
 package verify
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"iter"
 	"maps"
 	"os"
 	"slices"
@@ -16,8 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/value/trait"
@@ -32,6 +27,8 @@ const (
 	settling = 3 * time.Second
 	// lagPatience is how long a job that takes checkpoints gets to reach the snapshot of a database.
 	lagPatience = 2 * time.Minute
+	// earlierCheckpoints is how many checkpoints are searched for the last values of busy rows.
+	earlierCheckpoints = 32
 )
 
 // writes follows what the job's sinks and views get from its checkpoint on. Any goroutine may use it.
@@ -40,11 +37,11 @@ type writes struct {
 	stop     chan struct{}
 	polling  sync.WaitGroup
 
-	mu       sync.Mutex // guards all below
-	first    uint64     // the number of the checkpoint
-	latestAt time.Time  // when a later one was last found; zero: none was
-	outboxes *os.File   // has each value of an outbox after its component, its key and its length, which end with a NUL
-	size     int64
+	mu       sync.Mutex                            // guards all below
+	first    uint64                                // the number of the checkpoint
+	latestAt time.Time                             // when a later one was last found; zero: none was
+	earlier  outboxFile                            // of the last checkpoints up to the first one, as far as the log still has them
+	later    outboxFile                            // of the first checkpoint and the later ones
 	pending  map[outbox]*backlog                   // of the first checkpoint
 	values   map[string]map[string]json.RawMessage // by component and key; see follow
 	watches  func(component string) (keys, values bool)
@@ -63,11 +60,14 @@ type backlog struct {
 // newWrites is called before the checkpoint is read.
 func newWrites(dir, scratch string) (_ *writes, err error) {
 	w := &writes{stop: make(chan struct{}), pending: map[outbox]*backlog{}, values: map[string]map[string]json.RawMessage{}}
-	if w.outboxes, err = os.CreateTemp(scratch, "outboxes"); err != nil {
+	if w.earlier.file, err = os.CreateTemp(scratch, "earlier"); err != nil {
 		return nil, err
 	}
+	if w.later.file, err = os.CreateTemp(scratch, "later"); err != nil {
+		return nil, errors.Join(err, w.earlier.file.Close())
+	}
 	if w.follower, err = disk.Follow(dir); err != nil {
-		return nil, errors.Join(err, w.outboxes.Close())
+		return nil, errors.Join(err, w.earlier.file.Close(), w.later.file.Close())
 	}
 	return w, nil
 }
@@ -96,8 +96,11 @@ func (w *writes) poll() {
 		return
 	}
 	w.err = w.follower.Read(func(number uint64, c *state.Change) error {
-		if number <= w.first {
+		if number+earlierCheckpoints <= w.first {
 			return nil
+		}
+		if number <= w.first {
+			return w.earlier.add(c)
 		}
 		w.latestAt = time.Now()
 		if keys, values := w.watches(c.Component); keys && c.State == "" && !strings.HasPrefix(c.Key, history.RowKeyPrefix) {
@@ -112,7 +115,7 @@ func (w *writes) poll() {
 			var now state.Waiting
 			b.isWritten = c.Value == nil || json.Unmarshal(c.Value, &now) == nil && !now.Open && now.Next-uint64(len(now.Groups)) >= b.next
 		}
-		return w.spool(c)
+		return w.later.add(c)
 	})
 }
 
@@ -156,16 +159,7 @@ func (w *writes) addStored(c *state.Change) error {
 	if json.Unmarshal(c.Value, &waiting) == nil && waiting.Tuples > 0 {
 		w.pending[outbox{strings.Clone(c.Component), c.Key}] = &backlog{next: waiting.Next}
 	}
-	return w.spool(c)
-}
-
-func (w *writes) spool(c *state.Change) error {
-	if c.State != state.Outbox || c.Value == nil {
-		return nil
-	}
-	n, err := fmt.Fprintf(w.outboxes, "%s\x00%s\x00%d\x00%s", c.Component, c.Key, len(c.Value), c.Value)
-	w.size += int64(n)
-	return err
+	return w.later.add(c)
 }
 
 // await waits until the job has written what it had read at the first checkpoint, and until hasRead holds. It reports whether the job has taken
@@ -196,61 +190,17 @@ func (w *writes) changed(component string) map[string]json.RawMessage {
 	return maps.Clone(w.values[component])
 }
 
-// tuples yields those that the outbox of a sink has had so far, except for the backlogs that awaitBacklog has returned.
-func (w *writes) tuples(sink string, written map[string]uint64) iter.Seq2[*gstorm.Tuple, error] {
+// tuples returns those that the outbox of a sink has had so far. Later lacks the backlogs that awaitBacklog has returned.
+func (w *writes) tuples(sink string, written map[string]uint64) history.Writes {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	from := bufio.NewReader(io.NewSectionReader(w.outboxes, 0, w.size))
-	return func(yield func(*gstorm.Tuple, error) bool) {
-		for {
-			tuples, err := readOutbox(from, sink, written)
-			if err != nil && !errors.Is(err, io.EOF) {
-				yield(nil, err)
-			}
-			if err != nil || slices.ContainsFunc(tuples, func(t *gstorm.Tuple) bool { return !yield(t, nil) }) {
-				return
-			}
-		}
-	}
-}
-
-// readOutbox reads the next value that spool has written. It returns its tuples if it is of a sink.
-func readOutbox(from *bufio.Reader, sink string, written map[string]uint64) ([]*gstorm.Tuple, error) {
-	component, err := from.ReadString(0)
-	if err != nil {
-		return nil, err
-	}
-	key, err := from.ReadString(0)
-	if err != nil {
-		return nil, err
-	}
-	var length int
-	if _, err := fmt.Fscanf(from, "%d\x00", &length); err != nil {
-		return nil, err
-	}
-	if component != sink+"\x00" {
-		_, err := from.Discard(length)
-		return nil, err
-	}
-	value := make([]byte, length)
-	if _, err := io.ReadFull(from, value); err != nil {
-		return nil, err
-	}
-	var waiting state.Waiting
-	if err := json.Unmarshal(value, &waiting); err != nil {
-		return nil, err
-	}
-	if next, has := written[strings.TrimSuffix(key, "\x00")]; has && !waiting.Open {
-		later := min(waiting.Next-min(next, waiting.Next), uint64(len(waiting.Groups)))
-		waiting.Groups = waiting.Groups[len(waiting.Groups)-int(later):]
-	}
-	return host.OutboxTuples(waiting)
+	return history.Writes{Earlier: w.earlier.tuples(sink, nil), Later: w.later.tuples(sink, written)}
 }
 
 func (w *writes) close() error {
 	close(w.stop)
 	w.polling.Wait()
-	return errors.Join(w.follower.Close(), w.outboxes.Close())
+	return errors.Join(w.follower.Close(), w.earlier.file.Close(), w.later.file.Close())
 }
 
 // awaitWrites is called when an output has differences, after its target was read. It reports whether the job runs, so that some may be its writes.
@@ -312,19 +262,14 @@ func (v *verification) checkBucket(ctx context.Context) error {
 }
 
 // writtenTo returns the argument written of history.Comparer. It is called before the target is read.
-func (v *verification) writtenTo(ctx context.Context, output *Output) func() iter.Seq2[*gstorm.Tuple, error] {
+func (v *verification) writtenTo(ctx context.Context, output *Output) func() (history.Writes, error) {
 	sink := cmp.Or(v.plan.FormerID(output.id), output.id)
 	backlogs := v.writes.awaitBacklog(ctx, sink)
-	return func() iter.Seq2[*gstorm.Tuple, error] {
-		isRunning, err := v.awaitWrites(ctx, output)
-		if isRunning {
-			return v.writes.tuples(sink, backlogs)
+	return func() (history.Writes, error) {
+		if isRunning, err := v.awaitWrites(ctx, output); !isRunning {
+			return history.Writes{}, err
 		}
-		return func(yield func(*gstorm.Tuple, error) bool) {
-			if err != nil {
-				yield(nil, err)
-			}
-		}
+		return v.writes.tuples(sink, backlogs), nil
 	}
 }
 

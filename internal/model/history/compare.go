@@ -28,12 +28,17 @@ type Result struct {
 	Others iter.Seq2[string, []byte]
 }
 
+// Writes has the tuples that a sink has got around the checkpoint of a Result, in their order. Both are nil if the job does not run.
+type Writes struct {
+	// Earlier has some of the last ones up to the checkpoint, and Later all that may have reached the target after it.
+	Earlier, Later iter.Seq2[*gstorm.Tuple, error]
+}
+
 // Comparer is a built-in sink that can compare its target with a result.
 type Comparer interface {
 	// Compare returns the differences of each table of the target, and leaves it as it is. sources has the names of the captured tables that
-	// the sink copies. If a row differs, Compare calls written once it has read the target. That returns the tuples which the sink has got
-	// since the result's checkpoint.
-	Compare(ctx context.Context, r Result, sources []string, written func() iter.Seq2[*gstorm.Tuple, error]) ([]rowdiff.Table, error)
+	// the sink copies. If a row differs, Compare calls written once it has read the target.
+	Compare(ctx context.Context, r Result, sources []string, written func() (Writes, error)) ([]rowdiff.Table, error)
 }
 
 // View is the built-in bolt of a view.

@@ -61,6 +61,13 @@ func (p *Plan) CapturesIntoState(spout *Component) (some, only bool) {
 	return some, some && only
 }
 
+// OnlyFeedsVersions reports whether a component is a spout of files whose rows are only the versions of temporal joins.
+func (p *Plan) OnlyFeedsVersions(c *Component) bool {
+	only := c.readsFiles() && len(c.Consumers) > 0
+	p.eachSubscription(c, func(to *Component, input int) { only = only && p.role(to, input) == eventtime.Versions })
+	return only
+}
+
 // CapturedTables returns the option tables of a change spout.
 func (c *Component) CapturedTables() []string { return Names(c.Implementation.Options["tables"]) }
 

@@ -66,7 +66,7 @@ type Table struct {
 	Missing   int64 `json:"missing"`
 	Extra     int64 `json:"extra"`
 	Different int64 `json:"different"`
-	// Changed is how many others differ, but were written during the comparison.
+	// Changed is how many others differ, but were written during the comparison, and are not known to have been right before.
 	Changed  int64     `json:"changed"`
 	Examples []Example `json:"examples,omitempty"`
 	// LowestExtra has for each column the first text among the extra rows, in the order of bytes.
@@ -91,7 +91,10 @@ type Set struct {
 	lowest   map[string]string // see Table.LowestExtra
 }
 
-type counts struct{ missing, extra, different int32 }
+type counts struct {
+	missing, extra, different int32
+	isConfirmed               bool
+}
 
 // NewSet returns the set of a table. If none of its columns is of the key, all are.
 func NewSet(name string, columns []Column) *Set {
@@ -167,11 +170,27 @@ func (s *Set) idOf(row Row) uint64 {
 // IsEmpty reports whether no row differs.
 func (s *Set) IsEmpty() bool { return len(s.found) == 0 }
 
+// Confirm takes the row that the table should have under a key, and one that the job has written before the comparison. If they are equal,
+// a later Exclude takes the row for compared.
+func (s *Set) Confirm(want, had Row) {
+	for i, c := range s.columns {
+		if !c.Form.equal(want[i], had[i]) {
+			return
+		}
+	}
+	if n, differs := s.found[s.idOf(want)]; differs {
+		n.isConfirmed = true
+		s.found[s.idOf(want)] = n
+	}
+}
+
 // Exclude says that the job has written the key of a row during the comparison. Only the columns of the key are read.
 func (s *Set) Exclude(row Row) {
 	id := s.idOf(row)
-	if _, differs := s.found[id]; differs {
-		s.changed++
+	if n, differs := s.found[id]; differs {
+		if !n.isConfirmed {
+			s.changed++
+		}
 		delete(s.found, id)
 		delete(s.examples, id)
 	}

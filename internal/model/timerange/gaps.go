@@ -71,6 +71,6 @@ func (f *Floor) Check(value any) error {
 	if at, hasTime := TimeOf(value); !hasTime || at >= f.From {
 		return nil
 	}
-	return fmt.Errorf("the result for %s %v is not written, because it lacks input that was gone at the last rebuild, and would replace a whole row. "+
-		"Correct that row by hand and drop this dead letter, or restore the input and rebuild again", f.Field, value)
+	return fmt.Errorf("the result for %s %v is not written, because it may lack input that was gone at the last rebuild, and would replace a whole row. "+
+		"If the history has all input of that row, or you can restore it, rebuild again with an earlier --since. Otherwise correct the row by hand, and drop this dead letter", f.Field, value)
 }

@@ -12,6 +12,8 @@ import (
 // Group is GROUP BY. Its result has the values of Key, then the aggregates. Without a Window it is updated at each change.
 type Group struct {
 	Key []int
+	// KeyHasTime says that a column of Key is a timestamp or a date.
+	KeyHasTime bool
 	Aggregates
 	// Window is the column with the end of a row's window, if Windowed is set. A group is then emitted once, when the Clock has reached it.
 	Window   int

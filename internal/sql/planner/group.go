@@ -163,7 +163,7 @@ func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...valu
 		}
 	}
 	next.layout = slices.Clone(next.key)
-	step := &operator.Group{Groups: p.Store.NewTable(), Totals: totals}
+	step := &operator.Group{Groups: p.Store.NewTable(), Totals: totals, KeyHasTime: hasTime(columns)}
 	about := "Group by " + nameColumns(next.key)
 	if end := r.windowEnd(columns); end != nil {
 		if !slices.Contains(next.layout, end) {
@@ -379,4 +379,8 @@ func (p *planner) groupSets(r *relation, at int, sets [][]*term, terms []*term) 
 		terms[i] = substitute(t)
 	}
 	return p.group(r, at, slices.Concat(common, p.references(r.layout[width:])), terms, totals...)
+}
+
+func hasTime(columns []*column) bool {
+	return slices.ContainsFunc(columns, func(c *column) bool { return c.typ.Kind == value.TimestampKind || c.typ.Kind == value.DateKind })
 }

@@ -281,7 +281,7 @@ func (p *planner) frames(r *relation, calls []*term, partition []*column, time *
 func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, order []syntax.Order, ranking operator.Ranking, limit int64) (*relation, *column) {
 	r, partition := p.extend(r, partitionTerms...)
 	r, columns := p.extend(r, orderTerms...)
-	step := &operator.Top{Ranking: ranking, Limit: limit, Retracts: r.updating, Rows: p.Store.NewTable()}
+	step := &operator.Top{Ranking: ranking, Limit: limit, KeyHasTime: hasTime(partition), Retracts: r.updating, Rows: p.Store.NewTable()}
 	end, updating, timed := r.windowEnd(partition), r.updating || len(columns) > 0, false
 	var clock operator.Clock
 	if len(columns) > 0 {
