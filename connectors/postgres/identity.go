@@ -18,8 +18,9 @@ import (
 // that the server sends these.
 
 // keyDrift compares the columns that identify the rows.
-func keyDrift(was, now *shape) string {
-	changed := was.Key != nil && !slices.Equal(was.Key, now.Key)
+func (c *changes) keyDrift(was, now *shape) string {
+	isSwapped := c.refreshesFreely(now) && slices.Equal(was.keyNames(), now.keyNames()) // columnDrift finds that, as it does a converted key
+	changed := was.Key != nil && !slices.Equal(was.Key, now.Key) && !isSwapped
 	if changed || now.Identity != nil && !slices.Equal(was.Identity, now.Identity) && !now.identifiesByKey() {
 		return capture.KeyChanged
 	}

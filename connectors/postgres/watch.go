@@ -110,7 +110,7 @@ func (c *changes) judge(ctx context.Context, table *relation, was, now *shape) (
 	if (v.cause == "" || onlyAddsOrChanges) && err == nil {
 		var ofColumns string
 		ofColumns, err = c.columnDrift(ctx, was, now)
-		ofKey, isOfParts := keyDrift(was, now), v.cause != ""
+		ofKey, isOfParts := c.keyDrift(was, now), v.cause != ""
 		v.cause, onlyAddsOrChanges = cmp.Or(ofKey, v.cause, ofColumns), ofKey == ""
 		if isOnlyNoted := v.cause != "" && !isOfParts && !c.snapshots(); isOnlyNoted && err == nil {
 			c.task.Logger.Warn("the table has changed, and no changes are emitted for that", slog.String("table", table.listed), slog.String("cause", v.cause))

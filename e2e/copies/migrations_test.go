@@ -427,6 +427,53 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 	}
 }
 
+func TestACopyDoesNotKeepAKeyThatItsSourceHasLost(t *testing.T) {
+	harness.Slow(t, "half a minute")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			server := startServer(t, kind)
+			s := newShop(t, server, server)
+			s.run(s.source, "CREATE TABLE tools (code VARCHAR(9) PRIMARY KEY, id INT NOT NULL); INSERT INTO tools VALUES ('a', 1)")
+			s.copy = s.newJob("tools.yaml", fmt.Sprintf(tools, kind, s.source.url, s.target.url))
+			has := func(want ...string) func() string {
+				return func() string {
+					const exists = "SELECT 1 FROM information_schema.tables WHERE table_name = 'tools' AND table_schema IN ('public', 'target')"
+					if len(s.query(s.target, exists)) == 0 {
+						return "there is no copy"
+					}
+					got := s.query(s.target, "SELECT code FROM tools ORDER BY code")
+					return map[bool]string{false: fmt.Sprint("the copy has ", got)}[slices.Equal(got, want)]
+				}
+			}
+			s.until(has("a"))
+			if kind == postgres { // the same name for another column needs nobody
+				s.exec(s.source, "ALTER TABLE tools ADD wider TEXT; UPDATE tools SET wider = code")
+				s.exec(s.source, "ALTER TABLE tools DROP CONSTRAINT tools_pkey; ALTER TABLE tools RENAME code TO former; ALTER TABLE tools RENAME wider TO code; "+
+					"ALTER TABLE tools ADD PRIMARY KEY (code); ALTER TABLE tools ALTER former DROP NOT NULL")
+			}
+			s.exec(s.source, "INSERT INTO tools (code, id) VALUES ('b', 2)")
+			s.until(has("a", "b"))
+			s.exec(s.source, "ALTER TABLE tools DROP %s, ADD PRIMARY KEY (id)", s.dialect("CONSTRAINT tools_pkey", "PRIMARY KEY"))
+			<-s.copy.ended
+			s.copy.flags = []string{"--resnapshot", "tools"}
+			s.copy.start(false)
+			s.untilLogged("has the primary key (code), and its source has (id) now")
+			s.exec(s.target, "DROP TABLE tools")
+			s.exec(s.source, "UPDATE tools SET code = 'c' WHERE code = 'a'")
+			s.until(has("b", "c"))
+		})
+	}
+}
+
+const tools = `name: tools
+spouts:
+  - {id: changes, builtin: %[1]s_changes, options: {url: %[2]q, tables: tools, start: first, metadata: [operation, old, unchanged, table]}}
+bolts:
+  - {id: all, builtin: %[1]s, options: {url: %[3]q, table: "{table}", changes: true, migrate: true}}
+streams:
+  - {from: changes, to: all, grouping: {type: GLOBAL}}
+`
+
 const paidQuantities = `from gostorm import Builtin, Topology, table
 
 

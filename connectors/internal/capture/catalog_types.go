@@ -32,7 +32,8 @@ func CheckCatalogTypes(v catalog.Values, table string, now dbtable.Table) error 
 	planned := typed.InOption(v[gstorm.TypesOption])
 	for _, column := range now.Columns {
 		if was, is := planned[column], now.Types[column]; was != "" && was != "ANY" && was != is {
-			return broker.Permanent(fmt.Errorf("change capture of %s has stopped: the column %s has the type %s now, and the job was loaded when it had %s. %s",
+			return broker.Permanent(fmt.Errorf("change capture of %s has stopped: the column %s has the type %s now, and the job was loaded when it had %s. %s. "+
+				"Until it has loaded the table again, the step changes has null for that column in old, so keep the table's writers paused if a condition reads it",
 				table, column, is, was, loadAgain))
 		}
 	}

@@ -137,6 +137,9 @@ func (w *databaseWriter) planMigrations(ctx context.Context, announced []announc
 		if err != nil {
 			return nil, err
 		}
+		if err := w.checkKey(ctx, m, target); err != nil {
+			return nil, err
+		}
 		createsItself := target.Dialect == tableschema.SQLite && len(target.Columns) == 0 && w.changes.values.Has("upsert")
 		if !createsItself || w.changes.values.Bool(migrateOption) {
 			m.steps = target.Follow(m.previous, m.source)
@@ -144,6 +147,24 @@ func (w *databaseWriter) planMigrations(ctx context.Context, announced []announc
 		all = append(all, m)
 	}
 	return all, nil
+}
+
+// checkKey returns an error if a copy would identify its rows by a key that its source no longer has. The sink waits then.
+func (w *databaseWriter) checkKey(ctx context.Context, m migration, target tableschema.Copy) error {
+	isKeyUnchanged := m.previous == nil || slices.Equal(m.previous.Key, m.source.Key)
+	if isKeyUnchanged || len(target.Columns) == 0 || w.changes.values.Has("upsert") {
+		return nil
+	}
+	clear(w.changes.tables) // the user may have changed the key since
+	table, err := w.changes.describe(ctx, m.name)
+	if err != nil || !m.source.HasReplacedKey(m.previous, table.Key) {
+		return err
+	}
+	fix := "give it the new key"
+	if w.changes.values.Bool(migrateOption) {
+		fix = "rename or drop that table of the copy, and the sink creates and fills it again"
+	}
+	return fmt.Errorf("table %s has the primary key (%s), and its source has (%s) now: %s", m.name, strings.Join(table.Key, ", "), strings.Join(m.source.Key, ", "), fix)
 }
 
 // migrate runs the steps of migrations, outside of a transaction.

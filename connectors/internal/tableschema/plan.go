@@ -31,7 +31,7 @@ func (c Copy) Follow(previous, source *Table) (steps []Step) {
 	}
 	c.Columns = slices.Clone(c.Columns)
 	for _, column := range source.Columns {
-		steps = append(steps, c.rename(column)...)
+		steps = append(steps, c.rename(column, source)...)
 	}
 	for _, column := range source.Columns {
 		switch own := c.Column(column.Name); {
@@ -97,13 +97,14 @@ func (c Copy) add(column Column, source *Table) string {
 	return c.alterTable("ADD COLUMN %s", c.definition(column, source))
 }
 
-// rename returns the step for a column that the copy has under a former name, and notes the new one.
-func (c Copy) rename(column Column) []Step {
+// rename returns the step for a column that the copy has under a former name, and notes the new one. A column of the key keeps its name if
+// another one has taken that in the source's key, as when an id is swapped for a wider one.
+func (c Copy) rename(column Column, source *Table) []Step {
 	if c.Column(column.Name) != nil {
 		return nil
 	}
 	own := c.predecessor(column)
-	if own == nil {
+	if own == nil || slices.Contains(source.Key, own.Name) {
 		return nil
 	}
 	step := Step{SQL: c.alterTable("RENAME COLUMN %s TO %s", c.quote(own.Name), c.quote(column.Name))}

@@ -108,3 +108,20 @@ func (t Table) Only(names []string) Table {
 	}
 	return t
 }
+
+// HasReplacedKey reports whether some columns were the key of an earlier definition, and are not that of the table. previous may be nil.
+func (t *Table) HasReplacedKey(previous *Table, key []string) bool {
+	if previous == nil || len(t.Key) == 0 {
+		return false
+	}
+	present := func(names []string) (now []string) {
+		for _, name := range names {
+			if renamed := t.Renamed(name); renamed != nil && t.Column(name) == nil {
+				name = renamed.Name
+			}
+			now = append(now, strings.ToLower(name))
+		}
+		return slices.Sorted(slices.Values(now))
+	}
+	return slices.Equal(present(key), present(previous.Key)) && !slices.Equal(present(key), present(t.Key))
+}
