@@ -208,5 +208,5 @@ func (d *Decoder) DecodeAgain(ctx context.Context, r badrecord.Record) ([][]any,
 	case d.values == nil || d.envelope != nil:
 		return nil, badrecord.ErrOtherSource
 	}
-	return d.limits.DecodeAgain(r, d.values)
+	return d.limits.ForRecord(r).DecodeAgain(r, d.values)
 }

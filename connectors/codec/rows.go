@@ -1,6 +1,7 @@
 package codec
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -28,11 +29,66 @@ type Rows struct {
 // Read returns the rows of a file or an object in a format of FileOptions. In the format text, each line is a row. The file may be
 // compressed, see Decompress. The name appears in errors.
 func (d *Decoder) Read(name string, from io.Reader) (*Rows, error) {
+	return d.ReadLike(name, from, func() (*Decoder, error) { return d, nil })
+}
+
+// ReadLike is Read for one of several files. If it is a table whose numbers leave their decimal sign open, it calls usual for the result of
+// ForTable with another file, and returns its error.
+func (d *Decoder) ReadLike(name string, from io.Reader, usual func() (*Decoder, error)) (*Rows, error) {
 	text, _, err := Decompress(from)
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	return &Rows{d.values, line.Cut(name, text, d.limits.OfFiles()), d}, nil
+	limits := d.limits
+	if limits.InfersDecimal() {
+		ahead := &lookahead{from: text}
+		if limits.IsAmbiguous(ahead.sample()) {
+			other, err := usual()
+			if err != nil {
+				return nil, err
+			}
+			limits = other.limits
+		}
+		limits, _ = limits.ForTable(ahead.sample())
+		text = io.MultiReader(&ahead.seen, ahead)
+	}
+	return &Rows{d.values, line.Cut(name, text, limits.OfFiles()), d}, nil
+}
+
+// ForTable returns a decoder with the decimal sign of a file in CSV if its numbers have commas, and otherwise nil.
+func (d *Decoder) ForTable(from io.Reader) *Decoder {
+	text, _, err := Decompress(from)
+	if err != nil { // reading the file reports it
+		return nil
+	}
+	usual, commas := *d, false
+	if usual.limits, commas = d.limits.ForTable(text); !commas {
+		return nil
+	}
+	return &usual
+}
+
+// longestSample is how many bytes of a table are searched for its decimal sign, at most.
+const longestSample = 8 << 20
+
+// lookahead keeps the beginning of a stream, and its first error, for the reader of its rows.
+type lookahead struct {
+	from io.Reader
+	seen bytes.Buffer
+	err  error
+}
+
+// sample returns the stream from its beginning, and adds what is read of it to seen.
+func (a *lookahead) sample() io.Reader {
+	return io.LimitReader(io.MultiReader(bytes.NewReader(a.seen.Bytes()), io.TeeReader(a, &a.seen)), longestSample)
+}
+
+// Read implements io.Reader for what follows seen.
+func (a *lookahead) Read(p []byte) (n int, _ error) {
+	if a.err == nil {
+		n, a.err = a.from.Read(p)
+	}
+	return n, a.err
 }
 
 // Next returns the next row. At the end of the file it returns io.EOF. After any other error, the rest of the file can't be read.

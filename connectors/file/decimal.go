@@ -6,15 +6,11 @@ import (
 	"math"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/value/badrecord"
 )
-
-// mostSampled is in how many files the usual decimal sign is searched for.
-const mostSampled = 100
 
 // withUsualDecimal returns the limits of the first file whose numbers have commas. They apply to files like it that show no decimal sign.
 func withUsualDecimal(patterns []string, l line.Limits) line.Limits {
@@ -27,7 +23,7 @@ func withUsualDecimal(patterns []string, l line.Limits) line.Limits {
 		names = append(names, found...)
 	}
 	slices.Sort(names)
-	for _, name := range names[:min(len(names), mostSampled)] {
+	for _, name := range names[:min(len(names), line.MostSampled)] {
 		if usual, commas := limitsOfPath(name, l); commas {
 			return usual
 		}
@@ -68,7 +64,7 @@ func (s *spout) DecodeAgain(ctx context.Context, r badrecord.Record) ([][]any, e
 	}
 	l, commas := limitsOfPath(r.File, source.Limits())
 	if !commas {
-		l, _ = l.ForTable(strings.NewReader(r.Header + "\n" + r.Data))
+		l = l.ForRecord(r)
 	}
 	return l.DecodeAgain(r, s.shape)
 }

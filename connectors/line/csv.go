@@ -23,7 +23,6 @@ func CSVOptions() []catalog.Option {
 	return slices.Concat([]catalog.Option{
 		{Name: "fields", Type: catalog.Texts, Doc: "the columns whose cells are emitted as fields of these names. Without it, the field `value` has an object of all columns"},
 		{Name: "guess", Type: catalog.Texts, Doc: "like `numbers`, but a cell that is no number, or a code such as `007`, stays text"},
-		{Name: "declared_numbers", Type: catalog.Texts, Doc: "the columns that a table of SQL declares as numbers; gstorm sets it. They are read as numbers in `types` are"},
 		OnError("a row that is invalid"),
 	}, TableOptions())
 }
@@ -36,7 +35,8 @@ func TableOptions() []catalog.Option {
 		{Name: "quotes", Type: catalog.Truth, Default: true, Doc: "cells can be in double quotes; with `false`, quotes are part of their text"},
 		{Name: "formulas", Type: catalog.Truth, Default: false, Doc: "keep the apostrophe in cells such as `'=1+1` and `'+49 30`. Otherwise it is removed, because sinks add it so that spreadsheets run no formula"},
 		{Name: "numbers", Type: catalog.Texts, Doc: "columns that have numbers; an empty cell gives null. All other columns are text, so that `007` stays as it is"},
-		{Name: "decimal", Type: catalog.Text, Choices: []string{point, comma}, Doc: "decimal sign of `numbers`; without it, `12,5` and `1.234,5` are understood too, but `1.234` is an error, because it can mean two numbers. A query on a file, and the spout `csv` with numbers in `types`, infer the sign from the first rows of a file: next to `2,50`, `1.234` is 1234"},
+		{Name: "declared_numbers", Type: catalog.Texts, Doc: "the columns that a table of SQL declares as numbers; gstorm sets it. They are read as numbers in `types` are"},
+		{Name: "decimal", Type: catalog.Text, Choices: []string{point, comma}, Doc: "decimal sign of `numbers`; without it, `12,5` and `1.234,5` are understood too, but `1.234` is an error, because it can mean two numbers. A query on a file, and the spouts `csv` and `s3` with declared numbers, infer the sign from the first rows of a file: next to `2,50`, `1.234` is 1234"},
 		{Name: "dates", Type: catalog.Texts, Doc: "columns that have dates, with or without a time. They are emitted in ISO 8601, such as `2026-12-31` or `2026-12-31T23:59:00`, and in UTC if they name a time zone; an empty cell gives null"},
 		{Name: "date_order", Type: catalog.Text, Choices: []string{dayFirst, monthFirst}, Doc: "what `01/02/2026` means in `dates`; without it, it is an error, because it can mean two days"},
 	}

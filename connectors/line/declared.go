@@ -3,6 +3,7 @@ package line
 import (
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/sys/textfile"
+	"github.com/gstorm/gstorm/internal/value/badrecord"
 )
 
 // Cells of columns that a flow or a query declares as numbers stay text, which their consumers convert. Only a table whose numbers have
@@ -61,6 +63,26 @@ func (l Limits) ForTable(from io.Reader) (_ Limits, commas bool) {
 		l.table.inferredFor = separator
 	}
 	return l, commas
+}
+
+// MostSampled is in how many files the usual decimal sign is searched for.
+const MostSampled = 100
+
+// ambiguousNumber matches a number whose sign can be that of decimals or of thousands.
+var ambiguousNumber = regexp.MustCompile(`^\D*\d{1,3}[.,]\d{3}\D*$`)
+
+// IsAmbiguous reports whether the first rows of a table have a number such as 1.200, and show no decimal sign. InfersDecimal must hold.
+func (l Limits) IsAmbiguous(from io.Reader) bool {
+	s, _ := l.firstCells(from)
+	s.findNumbers()
+	isInDoubt := func(column string) bool { return slices.ContainsFunc(s.Cells[column], ambiguousNumber.MatchString) }
+	return s.Decimal == "" && slices.ContainsFunc(s.Columns, isInDoubt)
+}
+
+// ForRecord is ForTable for the row of a dead letter.
+func (l Limits) ForRecord(r badrecord.Record) Limits {
+	l, _ = l.ForTable(strings.NewReader(r.Header + "\n" + r.Data))
+	return l
 }
 
 // firstCells returns the cells of a table's first rows, by the numbers of their columns.

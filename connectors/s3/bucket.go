@@ -51,6 +51,7 @@ type bucket struct {
 	replay     *replay // nil: it reads the live bucket
 	values     catalog.Values
 	decoder    *codec.Decoder
+	usual      *codec.Decoder // see usualDecoder; nil: it was not needed yet
 	client     *minio.Client
 	task       *gstorm.TaskContext
 	file       string           // name of the object with the position
@@ -280,7 +281,7 @@ func (b *bucket) enter(ctx context.Context) error {
 	if b.values.Text("format") == parquet {
 		opened, err = b.openParquet()
 	} else {
-		opened, err = b.decoder.Read("object "+b.last.Object, b.object)
+		opened, err = b.decoder.ReadLike("object "+b.last.Object, b.object, func() (*codec.Decoder, error) { return b.usualDecoder(ctx) })
 	}
 	if err != nil {
 		return explain(err)

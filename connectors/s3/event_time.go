@@ -60,7 +60,7 @@ func (b *bucket) boundsOf(ctx context.Context, objects []ledger.Pending) ([]int6
 // firstTime returns the first event time in an object; eventtime.Unbounded: it has no rows. It only returns errors of the service, because
 // those of the content are reported when the object is read.
 func (b *bucket) firstTime(ctx context.Context, name string) (int64, error) {
-	probe := &bucket{values: b.values, decoder: b.decoder, client: b.client, last: position{Object: name}}
+	probe := &bucket{values: b.values, decoder: b.decoder, usual: b.decoder, client: b.client, last: position{Object: name}}
 	defer probe.leave()
 	err := probe.enter(ctx)
 	for n := 0; err == nil && n < merge.ProbedRows; n++ {

@@ -111,7 +111,7 @@ func (o options) file(t *syntax.Table) (path, format string) {
 // bare returns the name of a column as the spout csv compares it.
 var bare = strings.NewReplacer(" ", "", "_", "", "-", "").Replace
 
-// declareNumbers tells the spout csv which columns of a table are numbers.
+// declareNumbers tells a spout that reads CSV which columns of a table are numbers.
 func (o options) declareNumbers(t *syntax.Table) {
 	var numbers []string
 	for _, c := range t.Columns {
@@ -198,7 +198,9 @@ func (c *compiler) addSpout(t *planner.Table) (id string) {
 		o = optionsOf(t.Table)
 		delete(o, replaceOption) // for writing
 		c.messageFormat(t.Table, o, true)
-		builtin = c.spoutOf(t, o, fields)
+		if builtin = c.spoutOf(t, o, fields); builtin == "csv" || o.text("format") == "csv" {
+			o.declareNumbers(t.Table)
+		}
 	}
 	upserts := builtin == upsertKafka
 	if upserts {
@@ -266,7 +268,6 @@ func (c *compiler) spoutOf(t *planner.Table, o options, fields []string) string 
 				c.checkFirstRow(t.Name.At, file, fields)
 			}
 		}
-		o.declareNumbers(t.Table)
 		return "csv"
 	case "kafka", upsertKafka:
 		o.readKafka(t.Table)
