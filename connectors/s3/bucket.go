@@ -49,6 +49,8 @@ type bucket struct {
 	broker.GroupStart
 	broker.Loading
 	replay     *replay // nil: it reads the live bucket
+	isExport   bool    // see export
+	namesOne   bool    // see isOfExport
 	values     catalog.Values
 	decoder    *codec.Decoder
 	usual      *codec.Decoder // see usualDecoder; nil: it was not needed yet
@@ -103,7 +105,9 @@ func (d *download) Read(p []byte) (int, error) {
 func (b *bucket) SetDecoder(d *codec.Decoder) { b.decoder = d }
 
 // StartsOver is the result of broker.Spout.StartsOver.
-func (b *bucket) StartsOver(task *gstorm.TaskContext) bool { return broker.Groupless(b.values, task) }
+func (b *bucket) StartsOver(task *gstorm.TaskContext) bool {
+	return b.isExport || broker.Groupless(b.values, task)
+}
 
 // Connect implements broker.Client.
 func (b *bucket) Connect(ctx context.Context, task *gstorm.TaskContext) error {
@@ -182,6 +186,7 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 	b.last = last
 	if err != nil { // the last row is the place behind the whole object, which may be removed now
 		b.last.End = objectEnd
+		b.noteContent()
 		b.leave()
 		at.position, at.later = b.last, b.later
 		if len(messages) == 0 {
@@ -230,7 +235,7 @@ func (b *bucket) next(ctx context.Context) (found bool, err error) {
 			return true, err
 		}
 		b.leave()
-		if b.last.End > 0 && b.task.Commits || b.replay != nil {
+		if needsAll := b.replay != nil || b.isExport; needsAll || b.last.End > 0 && b.task.Commits {
 			if err := b.gap(why); err != nil {
 				return false, err
 			}

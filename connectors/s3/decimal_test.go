@@ -21,7 +21,7 @@ func TestDeclaredNumbersAreReadAsInLocalFiles(t *testing.T) {
 	for _, e := range r.Emitted() {
 		got += fmt.Sprint(e.Values)
 	}
-	if want := "[open 1200][comma 12.5][point 10.00][point 1.200][last 1]"; got != want {
+	if want := "[open 1200][comma 12.50][point 10.00][point 1.200][last 1]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -9,8 +9,10 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/internal/columnar"
+	"github.com/gstorm/gstorm/connectors/internal/reload"
 	"github.com/gstorm/gstorm/connectors/internal/target"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/value/stability"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -32,8 +34,8 @@ func spoutDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "s3", Kind: gstorm.SpoutKind, Doc: "reads the rows of the objects in an S3 bucket, including new ones",
 		Stability: label,
-		Traits:    trait.Set{trait.Loads, trait.Grouped, trait.Rewinds},
-		Details:   "Each object is read once, whatever its name. The objects that a listing finds are read in the order of their names. Each poll lists the last names, and about 10,000 of the others in turn, so in a larger bucket [an object under an earlier name waits longer](docs/limits/connectors.md#s3). An object that is overwritten after it was read is not read again; if its ETag has changed, it is reported and counts as a loss. Empty objects and [the temporary objects and markers of writers](docs/limits/connectors.md#s3), such as those under `_temporary/`, are skipped. Objects in gzip, zstd, xz or bzip2 format are decompressed. An object that is damaged, such as a truncated `.gz`, or archived is reported and counts as one loss; its readable rows are emitted, and the next object is read. With `on_error: fail` it ends the topology. The offset is stored in the object `.gstorm/GROUP` of the bucket, from the start. A key that may not write it needs `--state`. Only one task can read a bucket. With `format: parquet`, names that begin with `.` or `_` are skipped. " + columnar.ReadDetails,
+		Traits:    trait.Set{trait.Loads, trait.Objects, trait.Grouped, trait.Rewinds},
+		Details:   "Each object is read once, whatever its name. The objects that a listing finds are read in the order of their names. Each poll lists the last names, and about 10,000 of the others in turn, so in a larger bucket [an object under an earlier name waits longer](docs/limits/connectors.md#s3). An object that is overwritten after it was read is not read again; if its ETag has changed, it is reported and counts as a loss, unless it is [an export that is loaded again](docs/guides/reloading.md#exports-in-s3). A new object with the content of a recent one is read, [with a warning](docs/guides/connectors.md#uploads-to-s3). Empty objects and [the temporary objects and markers of writers](docs/limits/connectors.md#s3), such as those under `_temporary/`, are skipped. Objects in gzip, zstd, xz or bzip2 format are decompressed. An object that is damaged, such as a truncated `.gz`, or archived is reported and counts as one loss; its readable rows are emitted, and the next object is read. With `on_error: fail` it ends the topology. The offset is stored in the object `.gstorm/GROUP` of the bucket, from the start. A key that may not write it needs `--state`. Only one task can read a bucket. With `format: parquet`, names that begin with `.` or `_` are skipped. " + columnar.ReadDetails,
 		Options: slices.Concat(connectionOptions(), []catalog.Option{
 			{Name: "prefix", Type: catalog.Text, Doc: "read only objects whose names start with this. After a change, an unrelated prefix is read from its first object. A longer or shorter one continues at the offset, and a shorter one is refused if it adds objects before it"},
 			{Name: "group", Type: catalog.Text, Doc: "name under which the offset is stored; the default is `TOPOLOGY-COMPONENT`"},
@@ -42,7 +44,8 @@ func spoutDefinition() catalog.Definition {
 			{Name: "stop_at_end", Type: catalog.Truth, Default: false, Doc: "finish when there are no more objects"},
 			broker.MetadataOption(fields, ". `object` is the object's name, `line` the number of the row"),
 			columnar.SkipOption(),
-		}, withParquet(codec.FileOptions())),
+			{Name: history.LogKeyOption, Type: catalog.Texts, Doc: "the key of a table whose objects are [a log of changes](docs/guides/reloading.md#several-files-with-a-key), which gstorm sets"},
+		}, withParquet(codec.FileOptions()), reload.BucketOptions()),
 		Streams: []catalog.Stream{
 			{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each line, value or row of an object"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid rows, with `on_error: emit`"),
@@ -55,10 +58,19 @@ func spoutDefinition() catalog.Definition {
 			if v.Duration("every") <= 0 {
 				err = errors.Join(err, errors.New("option every must be more than 0"))
 			}
-			made, wrong := broker.Make(v, v.Texts("metadata"), func() broker.Client { return &bucket{values: v} })
+			makeSpout := makeLog
+			if reload.Wraps(v) || reload.IsWanted(v) {
+				makeSpout = makeExport
+			}
+			made, wrong := makeSpout(v)
 			return made, errors.Join(err, wrong)
 		},
 	}
+}
+
+// makeLog returns the spout that reads each object once.
+func makeLog(v catalog.Values) (catalog.Made, error) {
+	return broker.Make(v, v.Texts("metadata"), func() broker.Client { return &bucket{values: v} })
 }
 
 func boltDefinition() catalog.Definition {

@@ -14,7 +14,12 @@ import (
 )
 
 // objects returns the lister of the objects that the spout reads.
-func (b *bucket) objects(ctx context.Context) ledger.Lister { return b.filtered(ctx, b.isData) }
+func (b *bucket) objects(ctx context.Context) ledger.Lister {
+	if b.isExport {
+		return b.filtered(ctx, b.isOfExport)
+	}
+	return b.filtered(ctx, b.isData)
+}
 
 // filtered returns the lister of the objects that a filter includes.
 func (b *bucket) filtered(ctx context.Context, includes filter) ledger.Lister {

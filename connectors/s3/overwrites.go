@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/s3/internal/ledger"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
 
@@ -36,8 +37,11 @@ func (o overwrites) String() string {
 
 // rowOf returns the row of a message's place.
 func rowOf(place fmt.Stringer) row {
-	if o, is := place.(overwrites); is {
-		return o.row
+	switch p := place.(type) {
+	case overwrites:
+		return p.row
+	case wholeExport:
+		return p.row
 	}
 	return place.(row)
 }
@@ -66,10 +70,21 @@ func (b *bucket) overwriteLosses() (messages []broker.Message) {
 	for _, o := range b.overwritten {
 		o.row = at
 		b.handled.Receive(at.position)
-		messages = append(messages, broker.Message{Place: o, Part: b.values.Text("bucket"), Err: errNotReadAgain})
+		messages = append(messages, broker.Message{Place: o, Part: b.values.Text("bucket"), Err: b.overwriteError()})
 	}
 	b.overwritten = nil
 	return messages
+}
+
+// overwriteError returns why an overwrite is a loss, with the fix that suits the table.
+func (b *bucket) overwriteError() error {
+	switch {
+	case b.isExport:
+		return errors.New("overwritten while the table was loaded")
+	case b.values.Has(history.LogKeyOption):
+		return fmt.Errorf("%w; or, if it is an export of the whole table, set the option reload to true, so that it is loaded again by difference", errNotReadAgain)
+	}
+	return errNotReadAgain
 }
 
 var errNotReadAgain = errors.New("overwritten after it was read, so the results lack the new content. To compute a query or a bolt again from " +

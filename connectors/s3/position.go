@@ -24,6 +24,7 @@ type progress struct {
 	passed  int64         // how many objects the spout has passed, including the current one; 0: unknown
 	highest string        // the last of their names in sort order
 	version uint16        // of the current object, see ledger.VersionOf; 0: unknown
+	recent  []byte        // the hashes of the contents of the last objects, see noteContent
 }
 
 // origin returns the position before all objects.
@@ -44,7 +45,7 @@ func (p position) with(read ledger.Ledger) position {
 
 // then returns the position at the beginning of the next object, with the same ledger.
 func (p position) then(next ledger.Pending) position {
-	to := &progress{read: p.read, highest: max(p.highest, next.Name), version: next.Version}
+	to := &progress{read: p.read, highest: max(p.highest, next.Name), version: next.Version, recent: p.recent}
 	if p.Object == "" || p.passed > 0 {
 		to.passed = p.passed + 1
 	}
@@ -64,6 +65,7 @@ type storedOffset struct {
 	Format  int             `json:"format"`
 	Partial *partial        `json:"partial,omitempty"`
 	Spans   []ledger.Stored `json:"spans,omitempty"`
+	Recent  []byte          `json:"recent,omitempty"`
 }
 
 // partial is the object that was only read in part.
@@ -75,7 +77,7 @@ type partial struct {
 
 // store returns the JSON of a position that was reached with a prefix.
 func (p position) store(prefix string) storedOffset {
-	s := storedOffset{Object: p.highest, End: objectEnd, Number: p.passed, Prefix: &prefix, Format: offsetFormat, Spans: p.read.Store()}
+	s := storedOffset{Object: p.highest, End: objectEnd, Number: p.passed, Prefix: &prefix, Format: offsetFormat, Spans: p.read.Store(), Recent: p.recent}
 	if p.Object == p.highest {
 		s.End = p.End
 	}
@@ -107,7 +109,7 @@ func (o *offset) UnmarshalJSON(text []byte) error {
 	if err != nil {
 		return err
 	}
-	p := position{s.Object, s.End, &progress{read: read, passed: s.Number, highest: s.Object}}
+	p := position{s.Object, s.End, &progress{read: read, passed: s.Number, highest: s.Object, recent: s.Recent}}
 	if s.Partial != nil {
 		p.Object, p.End, p.version = s.Partial.Object, s.Partial.End, s.Partial.Version
 	}

@@ -1,4 +1,4 @@
-// Package reload has the spout of a table that is loaded again by difference: a file with a key, or a table of a database.
+// Package reload has the spout of a table that is loaded again by difference: a file or an export in a bucket with a key, or a table of a database.
 //
 // It wraps the spout that reads the source, and stores a digest of each row by its key. As long as a file only grows, the wrapped spout resumes at its
 // offset. Otherwise a new one reads the whole source, and nothing is emitted until that load is complete. Then the deletes follow, and then the new and
@@ -33,8 +33,10 @@ type Source struct {
 	Once func() gstorm.Spout
 	// Follow returns such a spout that does not finish, and understands the offsets of Once; nil: the files are not followed.
 	Follow func() gstorm.Spout
-	// Files returns the paths of the table's files; nil: the table is in a database.
+	// Files returns the paths of the table's files; nil: the table is in a database or a bucket.
 	Files func() []string
+	// InBucket says that a table without Files is an export in a bucket.
+	InBucket bool
 	// IsLog reports whether the files are followed and rotated, so that they do not have the whole table; nil: they never are.
 	IsLog func() bool
 	// MayBeLog returns why the files may be a rotated log, although the user has not said what they are; "" or nil: nothing suggests that.
@@ -51,8 +53,13 @@ type Source struct {
 func FileOptions() []catalog.Option { return options("a single file") }
 
 // DatabaseOptions returns the options of a spout of a database for Wrap.
-func DatabaseOptions() []catalog.Option {
-	return slices.Insert(options("a table of a database"), 1, catalog.Option{
+func DatabaseOptions() []catalog.Option { return remoteOptions("a table of a database") }
+
+// BucketOptions returns the options of a spout of a bucket for Wrap.
+func BucketOptions() []catalog.Option { return remoteOptions("no table in a bucket") }
+
+func remoteOptions(usual string) []catalog.Option {
+	return slices.Insert(options(usual), 1, catalog.Option{
 		Name: history.ReloadEveryOption, Type: catalog.Seconds,
 		Doc: "the interval between two loads of a table with a key; the spout then never finishes. Without it, the table is loaded every minute while other spouts run",
 	})
@@ -124,6 +131,8 @@ type table struct {
 	every, quiet        time.Duration // every is 0 unless the user has set it
 	appending, outdated []string
 }
+
+func (t *table) isInDatabase() bool { return t.Files == nil && !t.InBucket }
 
 func (t *table) isLog() bool { return t.IsLog != nil && t.IsLog() }
 

@@ -310,7 +310,7 @@ func (s *spout) warnOfShrinking(inserts, deletes int) {
 	switch {
 	case deletes > 0 && s.load.keyParts == 0:
 		s.task.Logger.Warn("the table has no rows any more, so all that it had are deleted: if its export has failed, the next one brings them back. " + lostLookups)
-	case s.Files != nil && lost >= fewestRows && lost*share >= before:
+	case !s.isInDatabase() && lost >= fewestRows && lost*share >= before:
 		s.task.Logger.Warn("the file has far fewer rows than before, and the others are deleted. If its export broke off, the next one brings them back. "+
 			lostLookups+". To prevent that, export to another name, and rename the file when it is complete", slog.Int("rows", before-lost), slog.Int("before", before))
 	}
@@ -353,7 +353,7 @@ func (s *spout) beginEmitting() error {
 	}
 	s.load.updateAs = rowkind.ReloadUpdate
 	if err := s.unapplied(); err != nil {
-		if stops := s.Files != nil && !s.loaded && !s.acceptsLoss(); stops { // a run that is live, or that only finds a database changed, has to go on
+		if stops := !s.isInDatabase() && !s.loaded && !s.acceptsLoss(); stops { // a run that is live, or that only finds a database changed, has to go on
 			return &history.ChangedError{Cause: fmt.Errorf("%w. --accept-loss continues without these changes", err), Repair: s.repair()}
 		}
 		s.out.Lost(fmt.Errorf("%w. To compute the results again, add %s", err, s.repair()))
@@ -377,6 +377,9 @@ func (s *spout) unapplied() error {
 	if s.isBlind && s.Files != nil && !s.run.OnlyLookedUp {
 		return errors.New("the file was replaced, and it is unknown which rows an earlier version has read of it")
 	}
+	if s.isBlind && s.InBucket && !s.run.OnlyLookedUp {
+		return errors.New("it is unknown which rows were read of the objects before the option reload was set")
+	}
 	readers, updates, deletes := slices.Concat(s.appending, s.outdated), s.difference.updates, s.difference.deletes()
 	if readers == nil || updates+deletes == 0 {
 		return nil
@@ -386,7 +389,7 @@ func (s *spout) unapplied() error {
 
 // restartBlindly tells lookups that all rows follow.
 func (s *spout) restartBlindly() {
-	if s.Files == nil && !s.run.OnlyLookedUp {
+	if s.isInDatabase() && !s.run.OnlyLookedUp {
 		s.task.Logger.Warn("an earlier version has read this table only once, so results may lack what has changed in it before this run. " +
 			"To compute them again, add " + s.run.Repair)
 	}

@@ -171,7 +171,7 @@ func (s *spout) emitRow(values []any, operation any) {
 
 // insertion returns the operation of a new row.
 func (s *spout) insertion() string {
-	if isFirstLoad := s.stored.Initial || s.replay != nil || !s.tracks; isFirstLoad && s.Files == nil {
+	if isFirstLoad := s.stored.Initial || s.replay != nil || !s.tracks; isFirstLoad && s.isInDatabase() {
 		return rowkind.ReloadSnapshot
 	}
 	return rowkind.ReloadInsert

@@ -23,7 +23,7 @@ const (
 const LogKeyOption = "log_key"
 
 // LogReaders are the built-in spouts that have LogKeyOption.
-var LogReaders = []string{"csv", "json_lines"}
+var LogReaders = []string{"csv", "json_lines", "s3"}
 
 // Reloader is a built-in spout that loads a table again by difference. It has a stored value for each row, as a gstorm.Keeper has, and
 // implements spill.Keeper. After gstorm.ErrFinished it has emitted the current table, and a further call of Next looks for a newer one.

@@ -107,8 +107,11 @@ func (c *Component) Ends() bool {
 	return c.EndsWithFiles() || c.scans() && c.Implementation.Options[history.ReloadEveryOption] == nil
 }
 
-// scans reports whether the component is a built-in spout that reads the current rows of a database's table.
+// scans reports whether the component is a built-in spout that reads the current rows of a database's table, or of an export in a bucket.
 func (c *Component) scans() bool {
+	if c.Has(trait.Objects) {
+		return c.ReloadsByDifference()
+	}
 	return c.Has(trait.Scans) || c.Has(trait.ScansIfOnce) && fmt.Sprint(c.Implementation.Options["once"]) == "true"
 }
 

@@ -186,7 +186,7 @@ func prepareRecords(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fiel
 // warnOfLog names a step table whose files may be whole exports.
 func warnOfLog(t *gstorm.Topology, spout *gstorm.Component, step *gstorm.TableStep) gstorm.Problems {
 	impl := &spout.Implementation
-	mayBeExports := len(step.Fields) > 0 && reloaded.IsLog(impl.Name, impl.Options) && isOnlyTable(t, spout, step.Fields)
+	mayBeExports := len(step.Fields) > 0 && reloaded.MayBeExports(impl.Name, impl.Options) && isOnlyTable(t, spout, step.Fields)
 	if !mayBeExports {
 		return nil
 	}

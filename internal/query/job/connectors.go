@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/dbtable"
 	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/query/reloaded"
 	"github.com/gstorm/gstorm/internal/query/sample"
 	"github.com/gstorm/gstorm/internal/sql/planner"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
@@ -144,10 +145,13 @@ func (c *compiler) traits(t *syntax.Table) planner.Table {
 	return traits
 }
 
-// readsOnce reports whether a table is one of a database, of which a query gets the current rows.
+// readsOnce reports whether a table is one of a database or an export in a bucket, of which a query gets the current rows.
 func readsOnce(t *syntax.Table) bool {
 	o := optionsOf(t)
 	spout := trait.OfSpout(o.text("connector"))
+	if spout.Has(trait.Objects) {
+		return reloaded.Applies(o.text("connector"), o)
+	}
 	return o.text("connector") == "jdbc" || spout.Has(trait.Scans) || spout.Has(trait.ScansIfOnce) && fmt.Sprint(o["once"]) == "true"
 }
 

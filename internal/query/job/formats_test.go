@@ -40,3 +40,22 @@ func TestChangeCaptureGetsTheColumnsOfTheDeclaredKey(t *testing.T) {
 		t.Errorf("the components are %s, want a spout with the key mail", got)
 	}
 }
+
+func TestSpoutsOfCSVGetWhatTheirTableDeclares(t *testing.T) {
+	const bucket = "'connector' = 's3', 'url' = 'http://s3', 'bucket' = 'b'"
+	for options, want := range map[string][]string{
+		"'connector' = 'kafka', 'topic' = 'a'": {"declared_numbers:[amount]"},
+		bucket:                                 {"declared_numbers:[amount]", "log_key:[id]", "changes = true"},
+		bucket + ", 'reload' = 'true'":         {"reload_key:[id]", "changes = true"},
+	} {
+		compiled, err := Compile("CREATE TABLE t (id STRING PRIMARY KEY, amount INT) WITH ('format' = 'csv', "+options+"); SELECT sum(amount) FROM t", InFile("a.sql"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, part := range want {
+			if got := fmt.Sprint(compiled.Components); !strings.Contains(got, part) {
+				t.Errorf("%s: the components are %s, want %s", options, got, part)
+			}
+		}
+	}
+}

@@ -164,7 +164,7 @@ func (c *compiler) noteReloaded(t *planner.Table) {
 	}
 	o := optionsOf(t.Table)
 	builtin := o.text("connector")
-	isFile := builtin == "filesystem" || trait.OfSpout(builtin).Has(trait.Files)
+	isFile := builtin == "filesystem" || trait.OfSpout(builtin).Has(trait.Files) || trait.OfSpout(builtin).Has(trait.Objects)
 	switch {
 	case builtin == "filesystem":
 		builtin, o["path"] = "csv", c.env.path(strings.TrimPrefix(o.text("path"), "file://"), false) // all formats are alike in this
@@ -175,7 +175,7 @@ func (c *compiler) noteReloaded(t *planner.Table) {
 		c.doubts = append(c.doubts, readingDoubt{t, "only the new rows of " + t.Name.Text + " are read, so its updates and deletes are missed",
 			"give it 'once' = 'true' to have it loaded again by difference, or 'once' = 'false' if rows are only added"})
 	}
-	if reloaded.IsLog(builtin, o) && o[history.ReloadOption] == nil && !c.env.Final {
+	if reloaded.MayBeExports(builtin, o) && o[history.ReloadOption] == nil && !c.env.Final {
 		message, hint := reloaded.LogWarning(t.Name.Text)
 		c.doubts = append(c.doubts, readingDoubt{t, message, hint})
 	}

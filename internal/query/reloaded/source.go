@@ -32,7 +32,7 @@ func Applies(builtin string, options map[string]any) bool {
 	return scans && !isRefused(options) || isExport
 }
 
-// IsLog reports whether such a spout reads several files, whose rows only replace each other. They are not loaded again unless that is asked, because
+// IsLog reports whether such a spout reads several files or the objects of a bucket, whose rows only replace each other. They are not loaded again unless that is asked, because
 // jobs archive such files.
 func IsLog(builtin string, options map[string]any) bool {
 	paths := plan.Names(options["path"])
@@ -40,7 +40,12 @@ func IsLog(builtin string, options map[string]any) bool {
 	return readsRecords(builtin, options) && !isOneFile && !isAsked(options)
 }
 
-// LogWarning returns the warning for a table for which IsLog holds, and its hint.
+// MayBeExports is IsLog for local files. The spout of a bucket names the option reload itself, when an object is overwritten.
+func MayBeExports(builtin string, options map[string]any) bool {
+	return IsLog(builtin, options) && trait.OfSpout(builtin).Has(trait.Files)
+}
+
+// LogWarning returns the warning for a table for which MayBeExports holds, and its hint.
 func LogWarning(table string) (message, hint string) {
 	return "the files of " + table + " are a log of changes, so a row that a later file lacks is not deleted",
 		"if each file is a whole export, write it under one name, or set the option reload to true and remove the former ones"
@@ -49,7 +54,8 @@ func LogWarning(table string) (message, hint string) {
 // readsRecords reports whether a spout reads the rows of a table from the beginning of its files.
 func readsRecords(builtin string, options map[string]any) bool {
 	spout := trait.OfSpout(builtin)
-	hasRows := spout.Has(trait.Files) && !spout.Has(trait.OwnFields) && options["envelope"] == nil
+	hasFiles := spout.Has(trait.Files) || spout.Has(trait.Objects)
+	hasRows := hasFiles && !spout.Has(trait.OwnFields) && options["envelope"] == nil
 	readsAll := options["start"] != "end" && !slices.Contains(plan.Names(options["path"]), "-")
 	return hasRows && readsAll && !isRefused(options)
 }

@@ -17,7 +17,7 @@ var spouts = map[string]Set{
 	"postgres":         {Loads, ScansIfOnce, Grouped, Rewinds},
 	"postgres_changes": {Loads, Captures, Grouped, NeedsGroup},
 	"redis":            {LoadsStream, Grouped, Rewinds},
-	"s3":               {Loads, Grouped, Rewinds},
+	"s3":               {Loads, Objects, Grouped, Rewinds},
 	"sqlite":           {Loads, Scans},
 	"stdin":            {OwnFields},
 }

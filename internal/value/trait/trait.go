@@ -25,6 +25,7 @@ const (
 	LoadsStream Trait = "LoadsStream" // like Loads, but only with the option stream
 	Scans       Trait = "Scans"       // it reads the current rows of a table, and ends
 	ScansIfOnce Trait = "ScansIfOnce" // like Scans, but only with the option once
+	Objects     Trait = "Objects"     // it reads the objects of a bucket; with the option reload, it is like Scans
 	Captures    Trait = "Captures"    // it emits the changes of the option tables, and has start, primary_key and tag_json
 	Grouped     Trait = "Grouped"     // its server stores offsets under the option group, whose default is TOPOLOGY-COMPONENT
 	NeedsGroup  Trait = "NeedsGroup"  // the offsets of a checkpoint are not enough to resume under another group
