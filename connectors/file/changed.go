@@ -92,7 +92,12 @@ func (p place) edit(task *gstorm.TaskContext, name string) error {
 			slog.String("file", name), slog.Int64("line", p.Line))
 		return nil
 	}
-	return history.Changed(fmt.Errorf("%s was read up to line %d, and has been changed before that place. --accept-loss continues after that line, without the change", name, p.Line))
+	return history.Changed(fmt.Errorf("%s was read up to line %d, and has been changed before that place. --accept-loss continues without the change, %s", name, p.Line, p.afterEdit()))
+}
+
+// afterEdit says where skipEdited continues.
+func (p place) afterEdit() string {
+	return fmt.Sprintf("after the last KB that was read; if that has changed too, after line %d, which skips a new line for each deleted one", p.Line)
 }
 
 // skipEdited continues after what was read of the file's former version: after its last KB, if lines before that were deleted, and otherwise

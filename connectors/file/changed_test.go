@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -118,6 +119,49 @@ func TestUnchangedFileIsNotReadAgain(t *testing.T) {
 		}
 		if _, err := runStored(t, s, map[string]any{"path": path}, -1, nil); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+func TestNewLinesOfALogThatAnEditHasShortenedAreRead(t *testing.T) {
+	for _, follow := range []bool{false, true} {
+		dir, s := t.TempDir(), stored{}
+		options := map[string]any{"path": write(t, dir, "app.log", numbered(100)), "follow": follow}
+		if _, err := runStored(t, s, options, -1, nil); err != nil {
+			t.Fatal(err)
+		}
+		scrubbed := numbered(30) + strings.TrimPrefix(numbered(101), numbered(34))
+		if err := os.Rename(write(t, dir, ".sed", scrubbed), options["path"].(string)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := runStored(t, s, options, -1, nil); !strings.Contains(fmt.Sprint(err), "after the last KB that was read") {
+			t.Fatalf("follow %t: the error is %v", follow, err)
+		}
+		got, err := runStored(t, s, options, -1, gstorm.Config{gstorm.AcceptLoss: true})
+		if diff := cmp.Diff(emissions(padding+"line 000101"), got); diff != "" || err != nil {
+			t.Errorf("follow %t, with --accept-loss: %v (-want +got):\n%s", follow, err, diff)
+		}
+	}
+}
+
+func TestTheGapOfAReplacedLogNamesItsLinkAndWhatTheFlagDoes(t *testing.T) {
+	for _, follow := range []bool{false, true} {
+		first, second, link, s := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "current"), stored{}
+		write(t, first, "app.log", numbered(100))
+		write(t, second, "app.log", strings.ToUpper(numbered(110)))
+		options := map[string]any{"path": filepath.Join(link, "app.log"), "follow": follow}
+		if err := os.Symlink(first, link); err != nil {
+			t.Skip(err)
+		}
+		_, err := runStored(t, s, options, -1, nil)
+		if err := errors.Join(err, os.Remove(link), os.Symlink(second, link)); err != nil {
+			t.Fatal(err)
+		}
+		_, err = runStored(t, s, options, -1, nil)
+		for _, want := range []string{"is another file now", "counts the lines of an edited one again", "The link " + link} {
+			if !strings.Contains(fmt.Sprint(err), want) {
+				t.Errorf("follow %t: the error is %v, want %q", follow, err, want)
+			}
 		}
 	}
 }

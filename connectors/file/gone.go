@@ -206,9 +206,14 @@ func (f *followed) isReturning(e *entry) bool {
 			return false
 		}
 		part, err := e.fingerprint() // reading the file reports an error
-		read := s.place().Fingerprint
-		return err == nil && read.extends(part) && !e.endsLike(read)
+		read := s.place()
+		return err == nil && read.Fingerprint.extends(part) && !e.hasLostLines(read)
 	})
+}
+
+// hasLostLines reports whether an entry that is shorter than a file has its last KB, which the first part of a copy would lack.
+func (e *entry) hasLostLines(read followedPlace) bool {
+	return e.endsLike(read.Fingerprint) || read.Fingerprint.strong() && e.hasEndingOf(read)
 }
 
 // emptyLogs returns rotationState.Empty.

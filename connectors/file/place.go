@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -211,6 +213,20 @@ func (p place) gap(task *gstorm.TaskContext, name, why string) error {
 	return task.Missing(fmt.Sprintf("%s was read up to line %d (byte %d), and %s: what followed there is missing", name, p.Line, p.Offset, why))
 }
 
+// startsOver follows the gap of a file whose name another one has now.
+const startsOver = "That reads the file from its beginning, which is right for a new file under the same name, and counts the lines of an edited one again"
+
+// linkAdvice returns a sentence that follows the gap of a file, if a directory of its path is a symbolic link; otherwise "".
+func linkAdvice(path string) string {
+	for dir := filepath.Dir(path); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if target, err := os.Readlink(dir); err == nil {
+			return fmt.Sprintf(". The link %s leads to %s now: if it has moved, the rest is in its former target. "+
+				"Write the log outside of the link, or give the option path a pattern for all its targets", dir, target)
+		}
+	}
+	return ""
+}
+
 // reached returns where the tail is, without the checksum.
 func (t *tail) reached() place {
 	return place{Offset: t.behind.End, Line: t.behind.Number + int64(strings.Count(t.behind.Text, "\n")), Size: t.ended, Encoding: t.encoding}
@@ -270,8 +286,8 @@ func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) error 
 		fate = fmt.Sprintf("now has only %d bytes", t.info.Size())
 	}
 	if err := p.gap(task, t.name, fate); err != nil {
-		return history.Changed(fmt.Errorf("%w. That reads the file from its beginning, which is right for a new upload under the same name. "+
-			"If a log was rotated to another directory, add a pattern for that to the option path. Only a corrected file needs more", err))
+		return history.Changed(fmt.Errorf("%w. %s%s. "+
+			"If a log was rotated to another directory, add a pattern for that to the option path. Only a corrected file needs more", err, startsOver, linkAdvice(t.name)))
 	}
 	return nil
 }
@@ -288,8 +304,12 @@ func (t *tail) resumeChecked(p place, task *gstorm.TaskContext, l line.Limits) e
 	if task.Commits {
 		t.sumFrom(p.Sum)
 	}
-	if isCutShort := !t.packed && t.info.Size() < p.Offset && t.plain(l); !intact && !isCutShort {
-		if err := p.edit(task, t.name); err != nil {
+	if !intact {
+		if isShorter := !t.packed && t.info.Size() < p.Offset && t.plain(l); isShorter {
+			if err := p.gap(task, t.name, fmt.Sprintf("now has only %d bytes", t.info.Size())); err != nil {
+				return history.Changed(fmt.Errorf("%w. That continues %s", err, p.afterEdit()))
+			}
+		} else if err := p.edit(task, t.name); err != nil {
 			return err
 		}
 		return t.skipEdited(p, fingerprint{Length: p.Offset, Last: p.End})

@@ -403,12 +403,12 @@ func (f *followed) forget(resumes bool) error {
 		case s.Finished:
 		case s.Size > 0:
 			if resumes && f.mayHaveGrown(s.followedPlace) {
-				if err := s.gap(f.task, s.Name, s.fate(resumes)); err != nil {
+				if err := f.gapOf(s, resumes); err != nil {
 					return fmt.Errorf("%w; if the log is rotated to another directory, add a pattern for that to the option path; for uploads, set the option finished_after", err)
 				}
 			}
 		case resumes || f.task.Commits:
-			if err := s.gap(f.task, s.Name, s.fate(resumes)); err != nil {
+			if err := f.gapOf(s, resumes); err != nil {
 				if info, missing := os.Stat(s.Name); missing == nil && info.Size() > 0 && f.table == noTable { // it may have been corrected
 					err = history.Changed(err)
 				}
@@ -428,6 +428,22 @@ func (f *followed) forget(resumes bool) error {
 	}
 	f.files = slices.DeleteFunc(f.files, func(s *followedFile) bool { return s.id == "" })
 	return nil
+}
+
+// gapOf is place.gap for a file that was not found. It says what the flag does with another file that has its name.
+func (f *followed) gapOf(s *followedFile, resumes bool) error {
+	err := s.gap(f.task, s.Name, s.fate(resumes))
+	if err == nil {
+		return nil
+	}
+	if i := slices.IndexFunc(f.listing.entries, func(e *entry) bool { return e.name == s.Name && e.info.Size() > 0 }); i >= 0 {
+		if successor := f.listing.entries[i]; successor.key == s.Key && f.beginsLike(successor, s) {
+			err = fmt.Errorf("%w. That continues %s", err, s.afterEdit())
+		} else {
+			err = fmt.Errorf("%w. %s", err, startsOver)
+		}
+	}
+	return fmt.Errorf("%w%s", err, linkAdvice(s.Name))
 }
 
 // mayHaveGrown reports whether a file that was quiet at the last run, and is gone now, is a log that can have got more lines in between.
@@ -457,9 +473,9 @@ func (p followedPlace) fate(resumes bool) string {
 		return "was removed, and no copy of it was found"
 	case !resumes:
 		return "was truncated, and no copy of it was found"
-	case err != nil || idOf(info).inode != p.Inode:
+	case err != nil:
 		return "is gone now"
-	case info.Size() < p.Offset:
+	case idOf(info).inode == p.Inode && info.Size() < p.Offset:
 		return fmt.Sprintf("now has only %d bytes", info.Size())
 	}
 	return "is another file now"

@@ -52,7 +52,7 @@ func (f *files) nextLine() (line.Line, error) {
 		}
 		return l, err
 	}
-	if t.isHeld = t.isBeingWritten(); !t.isHeld {
+	if t.isHeld = t.isBeingWritten() || t.endsWithinNewJSON(); !t.isHeld {
 		return t.last()
 	}
 	f.task.Logger.Warn("a file is still being written, so its unfinished last line is left to the next run", slog.String("file", t.name))
@@ -66,6 +66,11 @@ func (t *tail) isBeingWritten() bool {
 	}
 	info, err := t.file.Stat()
 	return err == nil && info.Size() > t.info.Size()
+}
+
+// endsWithinNewJSON reports whether a file that was just modified ends within a value. Its writer may be another user's, and have the rest in its buffer.
+func (t *tail) endsWithinNewJSON() bool {
+	return time.Since(t.info.ModTime()).Abs() < t.patience() && line.EndsWithinJSON(t.Cutter)
 }
 
 // isUnfinished reports whether the file ended within a record at the last look. t may be nil.

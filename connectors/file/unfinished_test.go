@@ -77,3 +77,34 @@ func TestARunWithoutFollowLeavesALineThatIsBeingWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestHalfAJSONLineOfAnUnknownWriterIsLeftToTheNextRun(t *testing.T) {
+	path, s := write(t, t.TempDir(), "app.log", ""), stored{}
+	var all []any
+	for _, part := range []string{`{"id":"1"}` + "\n" + `{"id`, `":"2"}`} {
+		add(t, path, part)
+		task := connectortest.Task(t, 0, 1)
+		task.Commits = true
+		options := map[string]any{"path": path, "fields": []string{"id"}, "on_error": "fail"}
+		rows, err := s.runAs(t, build(t, gstorm.SpoutKind, "json_lines", options).NewSpout(), -1, task)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, row := range rows {
+			all = append(all, row.Values[0])
+		}
+	}
+	if got := fmt.Sprint(all); got != "[1 2]" {
+		t.Errorf("the runs have read %s", got)
+	}
+}
+
+func TestALineAfterNULBytesNamesItsCause(t *testing.T) {
+	for _, hole := range []int{100, 2 << 20} {
+		path := write(t, t.TempDir(), "app.log", strings.Repeat("\x00", hole)+"{}\n")
+		_, err := stored{}.run(t, build(t, gstorm.SpoutKind, "json_lines", map[string]any{"path": path, "on_error": "fail"}).NewSpout(), -1, 0, 1)
+		if !strings.Contains(fmt.Sprint(err), ">>") {
+			t.Errorf("after %d bytes, the error is %.300v", hole, err)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package line
 
 import (
 	"bytes"
+	"encoding/json"
 	"io"
 	"time"
 )
@@ -32,6 +33,12 @@ func Unfinished(c Cutter) bool {
 		return c.read > c.start || c.read == 0 && c.Consumed() == 1 // one byte does not show the encoding
 	}
 	return false
+}
+
+// EndsWithinJSON reports whether a Cutter that is Unfinished holds JSON that is invalid so far, and has no line break after it.
+func EndsWithinJSON(c Cutter) bool {
+	r, isJSON := c.(*records)
+	return isJSON && !bytes.HasSuffix(r.text, []byte("\n")) && !json.Valid(r.text)
 }
 
 // Decided returns the record that a Cutter holds after io.EOF, if no further text could make it another valid one. Otherwise it returns io.EOF.

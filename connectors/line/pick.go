@@ -69,8 +69,19 @@ func nested(v any, depth int) int {
 
 var noNumber = regexp.MustCompile(`^(?i:nan|inf|infinity)\b`)
 
-// hint returns advice about numbers that many programs write, but JSON does not have.
+// holeHint returns advice if a line begins with the hole that a writer leaves when its file is truncated; otherwise "".
+func holeHint(text string) string {
+	if !strings.HasPrefix(text, "\x00\x00\x00\x00\x00\x00\x00\x00") { // the header of a schema registry's message has at most five
+		return ""
+	}
+	return "; it begins with NUL bytes, as when a log is rotated by copytruncate and its writer does not append: write it with >> instead of >"
+}
+
+// hint returns advice about NUL bytes, and about numbers that many programs write, but JSON does not have.
 func hint(text string, err error) string {
+	if hole := holeHint(text); hole != "" {
+		return hole
+	}
 	var wrong *json.SyntaxError
 	if !errors.As(err, &wrong) || wrong.Offset < 1 || wrong.Offset > int64(len(text)) {
 		return ""

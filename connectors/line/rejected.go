@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"unicode/utf8"
@@ -43,7 +44,11 @@ func (l *Line) original() (data string, known bool) {
 
 // tooLong returns the invalid line that stands for a longer one with this beginning.
 func tooLong(begin []byte, why error) Line {
-	return Line{Text: strings.ToValidUTF8(string(whole(begin)), "\uFFFD"), Err: why}
+	text := strings.ToValidUTF8(string(whole(begin)), "\uFFFD")
+	if hole := holeHint(text); hole != "" {
+		why = fmt.Errorf("%w%s", why, hole)
+	}
+	return Line{Text: text, Err: why}
 }
 
 // Rejection returns the error of an invalid line with its place, for Collector.Lost. The host makes a dead letter of it.
