@@ -124,7 +124,8 @@ func (w *databaseWriter) warnOfOldRows(ctx context.Context, changes []*Change) e
 			w.changes.log.Warn("the table has rows before the sink's first batch, and those that this run's result lacks will stay: empty it first, and run the job with --state",
 				slog.String("table", c.Table.ID))
 		default:
-			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: one more run with --rebuild NAME --write, where NAME is this sink, removes them, or --resnapshot for a copy",
+			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: one more run with --rebuild NAME --write, where NAME is this sink, removes them, or --resnapshot for a copy. "+
+				"But if input has expired, these rows are all that is left of it, and totals are overwritten with those of the rest: stop the job, and restore its state or that input",
 				slog.String("table", c.Table.ID))
 		}
 	}

@@ -71,7 +71,7 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 	if k != nil {
 		l.started, l.clock, l.watermarks = k.started, k.clock, newTupleWatermarks(l)
 		l.clockWatch = newClockWatch(k.plan, task, config.Reader)
-		l.hasVersions = k.plan.OnlyFeedsVersions(task.Component)
+		l.hasVersions = k.plan.Visible().OnlyFeedsVersions(task.Component.ID)
 		k.spouts = append(k.spouts, l)
 		k.watchTable(l)
 	}

@@ -28,8 +28,14 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		}
 		twice := r.recounting(spout.ID, map[string]bool{})
 		recount := fmt.Sprintf("%s reads the source again, so its rows count twice in %s", e.flag(), strings.Join(twice, ", "))
+		if r.version.OnlyFeedsVersions(spout.ID) {
+			recount = fmt.Sprintf("%s leaves the former versions in %s, so one that you have removed or moved to another time still applies there, also to future rows. "+
+				"To override a version instead, restore the file, and append a row with its key and time", e.flag(), strings.Join(twice, ", "))
+		}
 		switch {
 		case twice == nil:
+		case r.since != "" && r.version.OnlyFeedsVersions(spout.ID):
+			r.Plan.doubt(consent.Doubt{Reason: consent.Totals, Text: recount})
 		case r.since != "": // without that flag, released versions have only warned
 			r.Plan.doubt(consent.Doubt{Reason: consent.Totals, Text: recount + ", also those before --since. Rebuild these too, with the files that are gone restored"})
 		default:
@@ -264,7 +270,7 @@ func (r *rebuilding) warnOfNewStep(n *part) {
 // recounting returns the first components after one that keep what they have got before.
 func (r *rebuilding) recounting(id string, seen map[string]bool) (ids []string) {
 	for _, e := range r.edgesFrom(id) {
-		replacesRows := r.inputOf(e).Changes || r.isReloadedLookup(e) || r.version.OnlyFeedsVersions(r.version.Component(id))
+		replacesRows := r.inputOf(e).Changes || r.isReloadedLookup(e)
 		if seen[e.To] || r.branch[e.To] || replacesRows {
 			continue
 		}

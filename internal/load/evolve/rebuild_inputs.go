@@ -111,7 +111,8 @@ func (r *rebuilding) addEntries(id string) {
 			continue
 		}
 		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e) || slices.Contains(r.compared, id), Untimed: !r.hasEventTime(e.From)}
-		entry.Table = entry.Replayed && r.upserts(e) && !r.needsCut(e)
+		hasCurrentVersions := r.compared == nil && r.version.OnlyFeedsVersions(e.From) // a price that was just added may be valid for the history
+		entry.Table = entry.Replayed && (r.upserts(e) || hasCurrentVersions) && !r.needsCut(e)
 		r.spec.Entries = append(r.spec.Entries, entry)
 		r.checkRelay(e)
 		if entry.Replayed {

@@ -31,6 +31,7 @@ func (r *rebuilding) addExits() {
 		case isRanged:
 			exit.Prunes, exit.View = exit.Prunes && !isNew && result.boundsDeletes, exit.View && result.boundsDeletes
 			r.part(e.To).Since = r.since
+			r.spec.Supersedes = false // a dead letter may be of a row before the range
 			if result.hasState {
 				r.part(e.To).Floor = exit.Range.Floor()
 			}

@@ -61,8 +61,12 @@ func (p *Plan) CapturesIntoState(spout *Component) (some, only bool) {
 	return some, some && only
 }
 
-// OnlyFeedsVersions reports whether a component is a spout of files whose rows are only the versions of temporal joins.
-func (p *Plan) OnlyFeedsVersions(c *Component) bool {
+// OnlyFeedsVersions reports whether the plan has a spout of files with an ID whose rows are only the versions of temporal joins.
+func (p *Plan) OnlyFeedsVersions(id string) bool {
+	c := p.Component(id)
+	if c == nil {
+		return false
+	}
 	only := c.readsFiles() && len(c.Consumers) > 0
 	p.eachSubscription(c, func(to *Component, input int) { only = only && p.role(to, input) == eventtime.Versions })
 	return only
