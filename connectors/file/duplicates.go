@@ -1,21 +1,25 @@
 package file
 
 import (
+	"bufio"
 	"bytes"
+	"errors"
 	"hash/crc32"
 	"io"
 	"log/slog"
 	"maps"
+	"math"
 	"path/filepath"
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 )
 
 // This file warns of a new upload that repeats rows of a known one: a copy, a correction under another name, or an export of the month
-// to date. Its rows are read all the same, because equal events are valid input.
+// to date. Its rows are read all the same, because equal events are valid input. Only an extract of a log, which nobody has asked for, is not.
 
 const (
 	// fewestRepeatedLines is from how many equal lines on two files do not only share a header and one row.
@@ -186,4 +190,63 @@ func warnOfDuplicate(task *gstorm.TaskContext, name, original string) {
 func warnOfOverlap(task *gstorm.TaskContext, name, original string) {
 	task.Logger.Warn("a file repeats rows of one that was read, so these count again: if uploads overlap or are corrected under new names, read them as a table with a key. "+
 		"If it replaces the original, remove that, and "+repairAdvice, slog.String("file", name), slog.String("original", original))
+}
+
+const (
+	// mostExtractBytes is how much of a file is compared with the lines of its log.
+	mostExtractBytes = 256 << 10
+	// fewestExtractBytes is from which size on different lines do not recur in a log by chance.
+	fewestExtractBytes = 64
+	// mostExtractSources is how many of the latest files of a log are searched.
+	mostExtractSources = 3
+)
+
+// sourceOfExtract returns the file of a log from which the lines of an entry were copied, as by grep or tail; nil: there is none.
+// It only concerns an entry that no pattern matches.
+func (f *followed) sourceOfExtract(e *entry) *entry {
+	if e.matched || e.compressed || e.info.Size() < fewestExtractBytes {
+		return nil
+	}
+	text := e.textAt(0, mostExtractBytes)
+	wanted := map[string]bool{}
+	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
+		if wanted[string(line)] { // a log whose lines recur can have them in each of its files
+			return nil
+		}
+		wanted[string(line)] = true
+	}
+	sources := slices.DeleteFunc(slices.Clone(f.listing.entries), func(other *entry) bool { return other.key == e.key || other.logName() != e.logName() })
+	slices.SortFunc(sources, func(a, b *entry) int { return b.info.ModTime().Compare(a.info.ModTime()) })
+	for _, source := range sources[:min(len(sources), mostExtractSources)] {
+		if len(wanted) > 0 && source.hasMoreThan(wanted) {
+			return source
+		}
+	}
+	return nil
+}
+
+// hasMoreThan reports whether a file has some lines, which end with their line breaks, and others.
+func (e *entry) hasMoreThan(lines map[string]bool) bool {
+	file, err := e.open()
+	if err != nil { // reading the file reports it
+		return false
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	text, _, err := codec.Decompress(io.NewSectionReader(file, 0, math.MaxInt64))
+	if err != nil {
+		return false
+	}
+	missing, hasOthers := maps.Clone(lines), false
+	for from := bufio.NewReaderSize(text, mostExtractBytes); len(missing) > 0 || !hasOthers; {
+		line, err := from.ReadSlice('\n')
+		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
+			return false
+		}
+		if lines[string(line)] {
+			delete(missing, string(line))
+		} else {
+			hasOthers = true
+		}
+	}
+	return true
 }

@@ -3,12 +3,14 @@ package file
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"io"
 	"log/slog"
 	"math"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
@@ -34,6 +36,9 @@ func (f *followed) identifyEdited(unknown []*entry) error {
 		s := f.editedBy(e, slices.Concat(displaced, f.gone.byKey[e.key]))
 		if s == nil {
 			f.warnOfReusedName(e, displaced)
+			continue
+		}
+		if e.taken = s.awaitsRotatedFile(); e.taken {
 			continue
 		}
 		if err := f.resumeEdited(s, e); err != nil {
@@ -118,11 +123,26 @@ func (f *followed) isRewrittenLog(e *entry, s *followedFile) bool {
 	if lines < fewestLines || f.isUpload(e) || f.listing.hasCopyBeside(e, s) {
 		return false
 	}
+	if s.tail != nil && !s.rewrittenAt.IsZero() {
+		return true
+	}
 	if wasJustOpen := s.tail != nil && !s.wasMissing; !wasJustOpen {
 		return f.hasAsManyLines(e, s) && !slices.ContainsFunc(f.listing.entries, func(other *entry) bool { return !other.taken && other.isCopyOf(e.name) })
 	}
 	read, err := f.placeInEdited(e, followedPlace{place: place{Line: lines / 2}}) // reading the file reports an error
-	return err == nil && read.Line == lines/2
+	if err != nil || read.Line != lines/2 {
+		return false
+	}
+	s.rewrittenAt = time.Now()
+	return true
+}
+
+// mirrorPatience is how long a log that seems rewritten waits for its rotated file. A program that mirrors a directory brings the new log first.
+const mirrorPatience = 5 * time.Second
+
+// awaitsRotatedFile reports whether it is too early to take a file for rewritten.
+func (s *followedFile) awaitsRotatedFile() bool {
+	return !s.rewrittenAt.IsZero() && time.Since(s.rewrittenAt) < mirrorPatience
 }
 
 // isEditedRotation reports whether a rotated file is the edited version of one that is missing. Its name decides, if that is where rotation
@@ -317,6 +337,9 @@ func (f *followed) resumeEdited(s *followedFile, e *entry) error {
 	}
 	if isLoss := !isCopy && read.Offset > 0; isLoss {
 		if err := f.noteEdit(read, e.name); err != nil {
+			if !s.rewrittenAt.IsZero() {
+				err = fmt.Errorf("%w. If it is the next file of a log instead, start again without a flag once the rotated file is there", err)
+			}
 			s.Size = 0 // a checkpoint follows, and the next start must miss the file even if the edited one was rotated by then
 			return err
 		}

@@ -77,6 +77,8 @@ type followedFile struct {
 	misses        int       // polls in a row that have not found it
 	wasMissing    bool      // the poll before the current one has not found it, even if it was open
 	caughtUp      bool      // this run has reached its end once
+	rewrittenAt   time.Time // when only the length of its successor has suggested an edit; zero: it has not
+	isExtract     bool      // see followed.sourceOfExtract
 
 	// These are for backlog.
 	bound   int64 // the event time of a line that was read; 0: none

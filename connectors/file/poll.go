@@ -298,6 +298,11 @@ func (f *followed) begin(e *entry, first start) error {
 		if copied, err := f.copied(e); copied || err != nil {
 			return err
 		}
+		if source := f.sourceOfExtract(e); source != nil {
+			s.Finished, s.isExtract = true, true
+			f.task.Logger.Warn("a file has the name of a rotated one, and is not read, because all its lines are in another file of that log: if they are events of their own, add a pattern for it to the option path",
+				slog.String("file", e.name), slog.String("source", source.name))
+		}
 	}
 	if !s.Finished && !first.atEnd && !f.onlyFinds {
 		f.warnOfDuplicate(e)
@@ -341,7 +346,7 @@ func (f *followed) attach(s *followedFile, e *entry) error {
 		at.Target = ""
 	}
 	f.rename(s, e)
-	s.followedPlace, s.entry, s.misses = at, e, 0
+	s.followedPlace, s.entry, s.misses, s.rewrittenAt = at, e, 0, time.Time{}
 	s.size, s.modified = e.info.Size(), e.info.ModTime()
 	return nil
 }

@@ -317,6 +317,10 @@ func (r *renaming) add(s *followedFile, first start) {
 	if r.found[e.name] == nil || e.matched && r.has(e.name) {
 		return
 	}
+	if s.isExtract {
+		r.put(e.name, beforeReading(e, true))
+		return
+	}
 	isOfNewLog := !r.known[e.logName()] && (logname.IsLog(e.logName()) || r.state.Rotated) // after a reset, each log is new
 	isRead := e.matched || r.rotated[e.logName()] || e.generation > 0 || isOfNewLog
 	if first.skipRotated || first.mayHaveForgotten(e) { // the last run has not stored the rotated files that it found

@@ -206,6 +206,37 @@ func TestEachLineOfARotatedFileComesOnce(t *testing.T) {
 	}
 }
 
+func TestAnExtractOfALogIsNotRead(t *testing.T) {
+	for name, r := range map[string]rotator{"live": {tasks: 1, lines: 20, state: true}, "restarts": {tasks: 2, lines: 20, restarts: true}} {
+		t.Run(name, func(t *testing.T) {
+			rotate(t, r, "app.log", func(r *rotator) {
+				r.log()
+				r.readAll()
+				extract := r.want[3] + "\n" + r.want[7] + "\n"
+				write(t, r.dir, "app-2027-01-05.log", extract)
+				r.readAll()
+				write(t, r.dir, "app.log.4711", extract[len(extract)/2:])
+				r.rename("app.log", "app.log.1")
+				r.log()
+				r.finish()
+			})
+		})
+	}
+}
+
+func TestAMirroredLogWaitsForItsRotatedFile(t *testing.T) {
+	rotate(t, rotator{tasks: 1, lines: 20, state: true}, "app.log", func(r *rotator) {
+		r.log()
+		r.readAll()
+		former := r.text("app.log")
+		r.must(os.Remove(r.path("app.log")))
+		r.log()
+		r.read(2, 1)
+		write(t, r.dir, "app.log.1", former)
+		r.finish()
+	})
+}
+
 func TestSimilarFilesAreNotConfused(t *testing.T) {
 	header := strings.Repeat("column,", fingerprintBytes)
 	for name, test := range map[string]func(r *rotator){

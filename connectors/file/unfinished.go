@@ -106,6 +106,10 @@ func (s *followedFile) noteEnd() {
 	t := s.tail
 	isRead := s.size == t.content.offset && !t.isUnfinished()
 	isDone := time.Since(s.modified) >= t.patience() || !t.left.IsZero() && t.isUnlinked()
+	if !s.rewrittenAt.IsZero() { // the next start has to miss it
+		t.ended = 0
+		return
+	}
 	if isComplete := t.packed || isRead && isDone; isComplete && t.dry && t.damage == nil {
 		t.ended = s.size
 	}
