@@ -107,6 +107,9 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 			capture.LogReload(c.task, c.listed[t], "the spout has read another table before")
 		} else if renewed {
 			c.task.Logger.Info("the table gets a new snapshot, because --resnapshot names it, a table that it references, or one of the same name", "table", c.listed[t])
+		} else if source.Scope.WidensTable(c.values) && policy.Automatic && len(c.segments(t)) > 0 {
+			capture.LogReload(c.task, c.listed[t], capture.NewFields)
+			reloads = reloads.Start(name, false, true)
 		} else if !slices.Contains(truncates, name) {
 			segments = append(segments, c.segments(t)...)
 		}

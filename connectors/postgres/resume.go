@@ -130,6 +130,9 @@ func (c *changes) resume(ctx context.Context) error {
 		case verdicts[i].reloads():
 			capture.LogReload(c.task, table.listed, verdicts[i].cause)
 			c.startReload(&next, table, verdicts[i])
+		case c.source.Scope.WidensTable(c.values) && c.refreshesFreely(&next.Tables[i]) && !c.untouched(table):
+			capture.LogReload(c.task, table.listed, capture.NewFields)
+			c.startReload(&next, table, verdict{remedy: refresh})
 		}
 	}
 	capture.WarnOfNamesakes(c.task, c.tables, bareName)

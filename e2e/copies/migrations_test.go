@@ -427,6 +427,43 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 	}
 }
 
+func TestAFieldThatIsAddedToAJobHasItsOldValues(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "sent")
+			notified := func() []string {
+				text, _ := os.ReadFile(path) // it may not exist yet
+				return strings.Fields(string(text))
+			}
+			s.exec(s.source, "UPDATE orders SET status = 'paid' WHERE id = 1")
+			job := fmt.Sprintf(payments, path, kind, s.source.url)
+			s.copy = s.newJob("shop.py", strings.NewReplacer(`"status": str, `, "", `"status", `, "", `new and new["status"] == "paid" and not (old and old["status"] == "paid")`, "new").Replace(job))
+			s.until(func() string {
+				s.exec(s.source, "UPDATE orders SET quantity = quantity + 1 WHERE id = 2")
+				return map[bool]string{false: "no event"}[len(notified()) > 0]
+			})
+			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
+			<-s.copy.ended
+			must(t, os.WriteFile(s.copy.file, []byte(job), 0o600))
+			s.copy.start(false)
+			<-s.copy.ended
+			s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
+			s.copy.start(false)
+			s.until(func() string { // a change that follows the load
+				s.order()
+				s.exec(s.source, "UPDATE orders SET status = 'paid' WHERE id = %d", s.orders)
+				return map[bool]string{false: "no event"}[slices.ContainsFunc(notified(), func(id string) bool { return id != "2" })]
+			})
+			s.run(s.source, "UPDATE orders SET quantity = 77 WHERE id = 1; INSERT INTO orders (id, customer_id, status) VALUES (9000, 1, 'paid')")
+			s.until(func() string { return map[bool]string{false: "no event"}[slices.Contains(notified(), "9000")] })
+			if slices.Contains(notified(), "1") {
+				t.Errorf("an order that was paid before has an event: %v", notified())
+			}
+		})
+	}
+}
+
 func TestACopyDoesNotKeepAKeyThatItsSourceHasLost(t *testing.T) {
 	harness.Slow(t, "half a minute")
 	for _, kind := range []string{postgres, mysql} {

@@ -52,6 +52,9 @@ func (s Scope) WidensTable(v catalog.Values) bool {
 	return (s.widens(v) || s.retypes(v)) && FeedsTable(v)
 }
 
+// NewFields is the cause of the refresh by which the table of a query gets the values of such fields.
+const NewFields = "the job reads new fields, or reads them with other types"
+
 // Succeeds reports whether the table of a query has the rows of another table than its spout reads now, as after a rename. A mark and sweep
 // then brings the differences.
 func (s Scope) Succeeds(v catalog.Values, p Policy) bool {

@@ -116,13 +116,16 @@ func (c Copy) rename(column Column, source *Table) []Step {
 func (c Copy) alter(own, column Column, previous, source *Table) (steps []Step) {
 	isKey := slices.Contains(source.Key, column.Name)
 	has, needs := c.Dialect.capacityOf(own), c.stored(column, source, own)
-	was := previous.predecessor(column)
+	was := previous.namesake(column)
 	var needed capacity
 	if was != nil {
 		needed = c.stored(*was, previous, own)
 	}
 	rounds := was != nil && has.rounds(needs) && !has.rounds(needed)
 	switch isAlike := has.family == needs.family && has.array == needs.array; {
+	case was != nil && was.Type == "json" && column.Type == "jsonb" && own.Type == "json" && c.Dialect == PostgreSQL: // for the operators of jsonb
+		own.Type = column.Type
+		steps = []Step{{SQL: c.retype(own, "")}}
 	case isAlike && has.holds(needs):
 	case isAlike && has.family == enum && c.Dialect == PostgreSQL:
 		steps = addLabels(own, needs.labels)

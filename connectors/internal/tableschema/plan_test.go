@@ -74,3 +74,14 @@ func TestANameStaysTextInAStatement(t *testing.T) {
 		}
 	}
 }
+
+func TestANewColumnWithTheNameOfADroppedOneGetsItsOwnType(t *testing.T) {
+	first, again := tableOf(PostgreSQL, "text"), tableOf(PostgreSQL, "integer")
+	without := *first
+	without.Columns = first.Columns[:1]
+	previous := without.After(first).After(without.After(first))
+	steps := Copy{*first, "t"}.Follow(previous, again.After(previous))
+	if len(steps) != 1 || !strings.Contains(steps[0].SQL, "TYPE integer") {
+		t.Errorf("the steps are %+v", steps)
+	}
+}

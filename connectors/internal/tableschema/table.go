@@ -17,6 +17,8 @@ type Table struct {
 	Dialect Dialect  `json:"dialect"`
 	Columns []Column `json:"columns"`
 	Key     []string `json:"key,omitempty"`
+	// Dropped has the columns that earlier definitions had. A copy keeps them, and a later column may get the name of one.
+	Dropped []Column `json:"dropped,omitempty"`
 }
 
 // Column is a column of a Table.
@@ -85,7 +87,15 @@ func (t *Table) predecessor(c Column) *Column {
 	return nil
 }
 
-// After returns the table with the former names that an earlier definition knows. previous may be nil.
+// namesake returns the predecessor of a column, or else the dropped one that had its name; nil: there is neither.
+func (t *Table) namesake(c Column) *Column {
+	if was := t.predecessor(c); was != nil || t == nil {
+		return was
+	}
+	return (&Table{Dialect: t.Dialect, Columns: t.Dropped}).Column(c.Name)
+}
+
+// After returns the table with the former names and the dropped columns that an earlier definition knows. previous may be nil.
 func (t Table) After(previous *Table) *Table {
 	t.Columns = slices.Clone(t.Columns)
 	for i, c := range t.Columns {
@@ -95,6 +105,10 @@ func (t Table) After(previous *Table) *Table {
 		}
 		isKnown := func(name string) bool { return name == c.Name || slices.Contains(c.Former, name) }
 		t.Columns[i].Former = slices.Concat(c.Former, slices.DeleteFunc(slices.Clone(was.Former), isKnown))
+	}
+	if previous != nil {
+		remains := func(c Column) bool { return t.Column(c.Name) != nil || t.Renamed(c.Name) != nil }
+		t.Dropped = slices.DeleteFunc(slices.Concat(previous.Dropped, previous.Columns), remains)
 	}
 	return &t
 }
