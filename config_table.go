@@ -138,7 +138,7 @@ var keySections = []keySection{
 			meaning: "what happens once to [stored state](docs/operate/changing-a-topology.md), such as `[\"rename cart=basket\", \"reset totals\"]`. `--rename-state`, `--reset-state`, `--drop-state` and `--rebuild` set it"},
 		{name: RebuildSince, takes: name, unset: "all rows", topologyOnly: true,
 			meaning: "the date or time from which a [rebuild](docs/operate/rebuild.md#a-range) writes and deletes rows. `--since` sets it"},
-		{name: RebuildID, takes: name, unset: "none", topologyOnly: true,
+		{name: RebuildID, takes: anyValue, unset: "none", topologyOnly: true,
 			meaning: "given by `--set`, it has `gstorm run` apply `--rebuild` once for each value, also to the same code"},
 		{name: RebuildAccept, takes: texts, unset: "none", topologyOnly: true,
 			meaning: "the [reasons](docs/operate/rebuild.md#consent) that a rebuild is not refused for. `--accept` sets it"},

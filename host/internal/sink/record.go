@@ -101,7 +101,7 @@ To continue, either:
 	return reason + `.
 To continue, either:
   - put back the newest data of the target: nothing is repeated or skipped
-  - for tables with a key, compute the rows again from the history: gstorm verify prints the command
+  - for tables with a key, compute the rows again from the history: start with --rebuild NAME --write for each sink, and with --set gstorm.rebuild.id=TEXT if the last run had these flags. gstorm verify shows what differs
   - for totals whose history is gone, give their sink another name and another table: a query writes its stored result there in full
   - start from an earlier savepoint, or without state: all sinks write again the results of the input since then, as far as the sources replay it
   - start from a savepoint of this checkpoint: nothing is repeated, and what the target has lost stays missing` + fromSavepoint
@@ -156,7 +156,7 @@ func (o *Outbox) Compare(writer string, r gstorm.Record) (warning string, err er
 	warning, m := s.compare(r)
 	if isRestored && warning == "" {
 		warning = "the target lacks batches that were written to it, as after a restore; the run continues, because its rebuild writes the rows again. " +
-			"With --since, earlier rows stay as they were restored, without the changes by late rows since then: choose a time before the oldest such row"
+			"With --since, earlier rows stay as they were restored: choose a time before the oldest row that has changed since the backup"
 	}
 	if m != nil {
 		m.Writer = writer

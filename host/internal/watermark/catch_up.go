@@ -47,6 +47,9 @@ func (l *Spout) NoteCatchUp(emitted, finished bool) bool {
 	if p := l.partitions; p != nil && !l.files.active() { // no later poll would do it
 		p.tracker.Reach(p.parts.Reached(nil, p.tracker.Present(p.tracker.Now())))
 	}
+	if hasNoNewLine := l.files != nil && l.spout.Emitted() == 0; hasNoNewLine {
+		l.reachRestored()
+	}
 	c.done.Store(true)
 	return true
 }

@@ -57,7 +57,8 @@ type Spout struct {
 	catching   catchingUp
 	isTable    bool // lookups wait until it is loaded
 
-	hasVersions bool // see plan.Plan.OnlyFeedsVersions
+	hasVersions bool  // see plan.Plan.OnlyFeedsVersions
+	restored    int64 // the latest event time of its partitions in the last checkpoint; 0: none
 
 	source *gstorm.Source // of the last tuple
 	timed  bool           // its fields have an event time
@@ -145,11 +146,21 @@ func (l *Spout) reportTime() progress.Report {
 	empty := l.emptySince.Load()
 	idle := empty != 0 && l.clock.Now().Sub(l.started)-time.Duration(empty) >= l.config.Idle
 	vacant := empty != 0 && l.vacant.Load()
+	if idle {
+		l.reachRestored()
+	}
 	report := l.tracker.ReportTime(idle || vacant)
 	if l.Waiting.Load() || vacant { // it emits nothing more
 		report.Reached = progress.End
 	}
 	return report
+}
+
+// reachRestored is called when no partition is waited for. The last run may have stopped while a quiet one still held the others back.
+func (l *Spout) reachRestored() {
+	if l.restored != 0 && l.partitions != nil {
+		l.tracker.Reach(l.restored)
+	}
 }
 
 // FreeTuples is how many tuples a spout may emit while it is too far ahead in time. So few need little memory, and sources with long

@@ -136,5 +136,6 @@ func (w *tupleWatermarks) restore(change *state.Change, latest int64) {
 		w.marks.Resume("", latest)
 	} else if json.Unmarshal([]byte(change.Key), &name) == nil && len(name) == 1 {
 		w.marks.Resume(name[0], latest)
+		w.of.restored = max(w.of.restored, latest)
 	}
 }

@@ -382,6 +382,7 @@ func Recompute(stored *Inventory, version *plan.Plan, outputs []string) (*Plan, 
 	r := &rebuilding{inv: inv, version: version, traits: map[string]job.Traits{}, branch: map[string]bool{}, compared: outputs}
 	r.Plan, r.parts = decide(inv, version, nil, false)
 	r.Refusals, r.Warnings, r.rebuildSettings = nil, nil, rebuildSettings{since: c.since, accepted: consent.All()}
+	r.comparesParts = c.accepted.Has(consent.Gaps)
 	for _, output := range outputs {
 		for _, id := range r.upstream(output)[1:] {
 			if err := r.addCompared(id); err != nil {

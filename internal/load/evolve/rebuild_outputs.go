@@ -30,6 +30,7 @@ func (r *rebuilding) addExits() {
 		switch {
 		case isRanged:
 			exit.Prunes, exit.View = exit.Prunes && !isNew && result.boundsDeletes, exit.View && result.boundsDeletes
+			r.warnOfLastSince(e.To)
 			r.part(e.To).Since = r.since
 			r.spec.Supersedes = false // a dead letter may be of a row before the range
 			if result.hasState {
@@ -146,6 +147,23 @@ func (r *rebuilding) keepSinces() {
 			r.part(id).Since = o.Since
 		}
 	}
+}
+
+// warnOfLastSince says that a range includes rows which the last rebuild of an output has left alone.
+func (r *rebuilding) warnOfLastSince(output string) {
+	if former := r.former(output); former != nil && IsEarlier(r.since, former.Since) {
+		r.Warnings = append(r.Warnings, plan.ShortName(output)+": "+fmt.Sprintf(RewritesKeptRows, former.Since))
+	}
+}
+
+// RewritesKeptRows is the format of a sentence about a range that begins before the last one. Its argument is that --since.
+const RewritesKeptRows = "its last rebuild had --since %[1]s, so the rows before that may differ on purpose, and a rebuild from an earlier time rewrites them by the present rules. To keep them, use --since %[1]s"
+
+// IsEarlier reports whether two values of --since are given, and the first is before the second.
+func IsEarlier(since, other string) bool {
+	at, has := timerange.TimeOf(since)
+	otherAt, hasOther := timerange.TimeOf(other)
+	return has && hasOther && at < otherAt
 }
 
 // LastSince returns the --since of the last rebuild of an output, by its stored id; "": that had none.

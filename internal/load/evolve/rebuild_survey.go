@@ -107,7 +107,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		p.guardAgainst(missing)
 		p.doubtTotals()
 	}
-	p.warnOfEarlierLookups()
+	p.warnOfEarlierInput()
 	if p.withoutFills != nil && p.Err() != nil && !p.isUnsurveyed {
 		p.giveUpFills(s, strict)
 		return
@@ -251,13 +251,17 @@ func (p *Plan) doubtTotals() {
 const EarlierLookups = "has rows that also cover the time before --since, and all their input is computed with what the lookup table has now. " +
 	"To keep former prices, give that table the times from which they are valid, and join by these"
 
-func (p *Plan) warnOfEarlierLookups() {
-	if !slices.ContainsFunc(p.doubted, func(d consent.Doubt) bool { return d.Reason == consent.Lookups }) {
-		return
-	}
+// warnOfEarlierInput names the outputs in which a rebuild with --since changes what input from before that time has given.
+func (p *Plan) warnOfEarlierInput() {
+	looksUp := slices.ContainsFunc(p.doubted, func(d consent.Doubt) bool { return d.Reason == consent.Lookups })
 	for _, r := range p.results {
-		if p.ReachesBeforeRange(r.output) {
-			p.Warnings = append(p.Warnings, plan.ShortName(r.output)+" "+EarlierLookups)
+		switch name := plan.ShortName(r.output); {
+		case !p.ReachesBeforeRange(r.output):
+		case looksUp:
+			p.Warnings = append(p.Warnings, name+" "+EarlierLookups)
+		default:
+			p.Warnings = append(p.Warnings, name+" has rows that also cover the time before --since, and all their input is computed by the present rules. That is right for a bug that began then. "+
+				"If a rule changes from that time on, make it depend on the time of a row instead")
 		}
 	}
 }
@@ -265,7 +269,7 @@ func (p *Plan) warnOfEarlierLookups() {
 // limitDeletes limits the deletes of an exit to the times that the history has.
 func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
 	if exit.Range != nil && p.since != "" {
-		writesParts := p.accepted.Has(consent.Gaps) && !p.rebuild.Compares
+		writesParts := p.accepted.Has(consent.Gaps) && (!p.rebuild.Compares || p.comparesParts)
 		exit.Range.SkipsEarliest = !writesParts && !isWhole(exit.Range, missing)
 	}
 	switch {
@@ -318,6 +322,9 @@ func (p *Plan) ReachesBeforeRange(output string) bool {
 	})
 }
 
+// Letters returns how many dead letters the checkpoint has for a component to replay, by its stored id.
+func (inv *Inventory) Letters(id string) int { return inv.letters[id] }
+
 // TotalsCalls reports whether the rows of an output are running totals of what the user's code has returned.
 func (p *Plan) TotalsCalls(output string) bool {
 	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.totalsCalls })
@@ -365,13 +372,14 @@ type rebuildPlan struct {
 	resetFiles map[string]history.Range // see noteResetFiles
 
 	rebuildSettings
-	doubted      []consent.Doubt
-	results      []result
-	calls        []string // see Calls
-	snapshots    []string // see Snapshots
-	siblings     []string // see warnOfSiblings
-	undatedGaps  string   // see UndatedGaps
-	isUnsurveyed bool     // a source has not answered
+	doubted       []consent.Doubt
+	results       []result
+	calls         []string // see Calls
+	snapshots     []string // see Snapshots
+	siblings      []string // see warnOfSiblings
+	undatedGaps   string   // see UndatedGaps
+	comparesParts bool     // the user of Recompute has accepted gaps
+	isUnsurveyed  bool     // a source has not answered
 
 	unfilled     []newTable // they only get new input
 	fills        []newTable // they are rebuilt, although the user has not asked for that

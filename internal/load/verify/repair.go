@@ -32,6 +32,9 @@ func (v *verification) planRepair() {
 		_, isKeyed := tables.SinkKey(&sink.Component)
 		isCopy := sink.Implementation.Options["changes"] == true && v.isCopyOfCaptured(from)
 		switch {
+		case output.hasNewFailures:
+			output.Notes = append(output.Notes, "no repair is offered, because it would delete the results of the rows on which your code fails: fix the code or its environment first")
+			continue
 		case output.hasEarlierLookups:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves it out, because it may be right. It %s. If the table has not changed, add --rebuild %s yourself", evolve.EarlierLookups, output.Name))
 			continue
@@ -76,8 +79,12 @@ func (v *verification) keepGonePart(output *Output) {
 // keepLastRange keeps the repair from the rows that the last rebuild has left alone on purpose, unless the user has given a range.
 func (v *verification) keepLastRange(output *Output) {
 	since := v.inventory.LastSince(v.plan.FormerID(output.id))
-	if given, _ := v.version.Config[gstorm.RebuildSince].(string); given == "" && output.repairFrom(since) {
-		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. Verify with that flag to leave them out", since))
+	switch given, _ := v.version.Config[gstorm.RebuildSince].(string); {
+	case evolve.IsEarlier(given, since):
+		output.Notes = append(output.Notes, fmt.Sprintf(evolve.RewritesKeptRows, since))
+	case given == "" && output.repairFrom(since):
+		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. "+
+			"Verify with that flag to leave them out, or with an earlier time for a repair that includes them, as after the restore of a backup", since))
 	}
 }
 

@@ -142,7 +142,7 @@ func (v *verification) recompute(ctx context.Context) error {
 	isInterrupted := ctx.Err() != nil
 	stop()
 	watching.Wait()
-	v.noteFailures(letters.Count())
+	v.noteFailures(letters)
 	if closing := worker.Secrets.Close(); errors.Is(err, history.ErrCompared) {
 		return closing
 	}
@@ -168,11 +168,26 @@ func (v *verification) noteTotalsOfCode() {
 	}
 }
 
-// noteFailures names the dead letters of the computation as a possible cause of differences.
-func (v *verification) noteFailures(letters int) {
+// noteFailures names the dead letters of the computation as a possible cause of differences. Those of the user's code are named in any case.
+func (v *verification) noteFailures(list *deadletters.List) {
+	letters, _, _ := list.All() // this process has just written them
+	failed := map[string]int{}
+	for i := range letters {
+		failed[letters[i].Component]++
+	}
 	for _, output := range v.report.Outputs {
-		if letters > 0 {
-			output.caveats = append(output.caveats, "the computed results lack "+stats.Quantity(letters, "tuple")+" that failed. If the job has handled these, the table may be right")
+		ofCode := 0
+		for _, code := range v.plan.Calls() {
+			if v.leadsTo(code, output.id) {
+				ofCode += failed[code]
+				output.hasNewFailures = output.hasNewFailures || failed[code] > v.inventory.Letters(v.plan.FormerID(code))
+			}
+		}
+		switch {
+		case ofCode > 0:
+			output.Notes = append(output.Notes, "the computed results lack "+stats.Quantity(ofCode, "tuple")+" on which your code has failed")
+		case len(letters) > 0:
+			output.caveats = append(output.caveats, "the computed results lack "+stats.Quantity(len(letters), "tuple")+" that failed. If the job has handled these, the table may be right")
 		}
 	}
 }
@@ -200,7 +215,7 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 		output.From = result.From.Field + " " + result.From.Value
 	}
 	if result.SkipsEarliest {
-		output.Skipped = fmt.Sprintf("its rows up to %s %s, where the history begins, because they may lack input that is gone. --since %s leaves them out",
+		output.Skipped = fmt.Sprintf("its rows up to %s %s, where the history begins, because they may lack input that is gone. --since %s leaves them out, and --accept gaps compares them if you know that they are whole",
 			result.Earliest.Field, result.Earliest.Value, result.Next.Value)
 	}
 	var err error

@@ -397,6 +397,7 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 			reloadStep, q.inSnapshot = []any{operator.Reloaded}, true
 		case rowkind.MarkRows:
 			change.Sign, reloadStep = 0, []any{operator.Mark}
+			q.warnOfNetChanges()
 		case rowkind.SweepRows:
 			change.Sign, reloadStep = 0, []any{operator.Sweep}
 		case "delete":
@@ -588,4 +589,12 @@ func (q *query) now() int64 {
 		now = time.Now()
 	}
 	return now.UnixMilli() * value.Millisecond
+}
+
+// warnOfNetChanges is called when a new snapshot takes the place of the unread changes of a table.
+func (q *query) warnOfNetChanges() {
+	if q.form == changeform.Changes && q.context != nil {
+		q.context.Logger.Warn("a new snapshot replaces the changes that the job has not read, so a row that has passed several states meanwhile makes one event: " +
+			"before a swap of a table or its key, pause the writers until the table is loaded again")
+	}
 }
