@@ -193,40 +193,82 @@ func warnOfOverlap(task *gstorm.TaskContext, name, original string) {
 }
 
 const (
-	// mostExtractBytes is how much of a file is compared with the lines of its log.
+	// mostExtractBytes is how much of each end of a file is compared with the lines of its log.
 	mostExtractBytes = 256 << 10
 	// fewestExtractBytes is from which size on different lines do not recur in a log by chance.
 	fewestExtractBytes = 64
-	// mostExtractSources is how many of the latest files of a log are searched.
+	// mostExtractSources is how many of the latest files of a log are searched for a file that is named like its rotated ones.
+	// Each rotation brings such a file, so the search has to be short.
 	mostExtractSources = 3
 )
 
-// sourceOfExtract returns the file of a log from which the lines of an entry were copied, as by grep or tail; nil: there is none.
-// It only concerns an entry that no pattern matches.
+// sourceOfExtract returns a file of a log from which lines of an entry were copied, as by grep, tail or cat, if the log's files have all
+// of them; nil: they do not. It only concerns an entry that no pattern matches.
 func (f *followed) sourceOfExtract(e *entry) *entry {
 	if e.matched || e.compressed || e.info.Size() < fewestExtractBytes {
 		return nil
 	}
-	text := e.textAt(0, mostExtractBytes)
-	wanted := map[string]bool{}
-	for line := range bytes.Lines(text[:bytes.LastIndexByte(text, '\n')+1]) {
-		if wanted[string(line)] { // a log whose lines recur can have them in each of its files
-			return nil
+	sample := e.sampleOfLines()
+	missing := maps.Clone(sample)
+	for _, source := range f.possibleSources(e) {
+		if len(missing) == 0 {
+			break
 		}
-		wanted[string(line)] = true
-	}
-	sources := slices.DeleteFunc(slices.Clone(f.listing.entries), func(other *entry) bool { return other.key == e.key || other.logName() != e.logName() })
-	slices.SortFunc(sources, func(a, b *entry) int { return b.info.ModTime().Compare(a.info.ModTime()) })
-	for _, source := range sources[:min(len(sources), mostExtractSources)] {
-		if len(wanted) > 0 && source.hasMoreThan(wanted) {
+		isPartlyFound := len(missing) < len(sample)
+		hasOthers := source.strikeOut(missing, sample)
+		if len(missing) == 0 && (hasOthers || isPartlyFound) {
 			return source
 		}
 	}
 	return nil
 }
 
-// hasMoreThan reports whether a file has some lines, which end with their line breaks, and others.
-func (e *entry) hasMoreThan(lines map[string]bool) bool {
+// sampleOfLines returns the lines at both ends of a file, with their line breaks. It returns none if a line recurs, because a log whose
+// lines recur can have them in each of its files.
+func (e *entry) sampleOfLines() map[string]bool {
+	wholeLines := func(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }
+	text := wholeLines(e.textAt(0, 2*mostExtractBytes))
+	if e.info.Size() > 2*mostExtractBytes {
+		_, end, _ := bytes.Cut(e.textAt(e.info.Size()-mostExtractBytes, mostExtractBytes), []byte("\n"))
+		text = append(wholeLines(text[:min(len(text), mostExtractBytes)]), wholeLines(end)...)
+	}
+	sample := map[string]bool{}
+	for line := range bytes.Lines(text) {
+		if sample[string(line)] {
+			return nil
+		}
+		sample[string(line)] = true
+	}
+	return sample
+}
+
+// possibleSources returns the files of its log from which an entry may have been made, the latest first.
+func (f *followed) possibleSources(e *entry) []*entry {
+	isKnown, isExtract := map[*entry]bool{}, map[*entry]bool{}
+	for _, s := range f.files {
+		isKnown[s.entry], isExtract[s.entry] = true, s.isExtract
+	}
+	var sources []*entry
+	most := mostOriginals
+	for _, other := range f.listing.entries {
+		if other == e || other.logName() != e.logName() || isExtract[other] {
+			continue
+		}
+		if isKnown[other] && logname.AreRotatedAlike(e.name, other.name) {
+			most = mostExtractSources
+		}
+		mayBeItsCopy := other.key == e.key && (!isKnown[other] || other.info.Size() == e.info.Size())
+		mayBeItsExtract := !isKnown[other] && !other.matched && other.info.ModTime().After(e.info.ModTime())
+		if !mayBeItsCopy && !mayBeItsExtract {
+			sources = append(sources, other)
+		}
+	}
+	slices.SortFunc(sources, func(a, b *entry) int { return b.info.ModTime().Compare(a.info.ModTime()) })
+	return sources[:min(len(sources), most)]
+}
+
+// strikeOut removes the lines of a file from missing, and reports whether the file has any that are not in sample.
+func (e *entry) strikeOut(missing, sample map[string]bool) (hasOthers bool) {
 	file, err := e.open()
 	if err != nil { // reading the file reports it
 		return false
@@ -236,17 +278,16 @@ func (e *entry) hasMoreThan(lines map[string]bool) bool {
 	if err != nil {
 		return false
 	}
-	missing, hasOthers := maps.Clone(lines), false
 	for from := bufio.NewReaderSize(text, mostExtractBytes); len(missing) > 0 || !hasOthers; {
 		line, err := from.ReadSlice('\n')
 		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
-			return false
+			break
 		}
-		if lines[string(line)] {
+		if sample[string(line)] {
 			delete(missing, string(line))
 		} else {
 			hasOthers = true
 		}
 	}
-	return true
+	return hasOthers
 }

@@ -176,24 +176,32 @@ func (f *followed) hasExpectedName(e *entry, s *followedFile) bool {
 	if s.wasMissing {
 		return false
 	}
-	found, missing := 0, 0
+	found := 0
+	var missing []*followedFile
 	for _, other := range f.files {
 		switch isOfLog := other.isOfLog(e.logName()) && !logname.IsDated(other.Name); {
 		case !isOfLog:
 		case other.tail != nil && other.tail.content.truncated:
 			return false
 		case other.entry == nil:
-			missing++
+			missing = append(missing, other)
 		case !logname.MovedAlike(other.former, other.Name, s.Name, e.name):
 			return false
 		default:
 			found++
 		}
 	}
-	if wereAllEdited := found == 0 && missing > 1 && hasItsName; wereAllEdited { // or all were rotated away
-		return f.hasAsManyLines(e, s)
+	if wereAllEdited := found == 0 && len(missing) > 1 && hasItsName; wereAllEdited { // or all were rotated away
+		return f.hasAsManyLines(e, s) && !areOfSteadyLog(missing, e.logName())
 	}
 	return found > 0
+}
+
+// areOfSteadyLog reports whether some files have equally many lines, and the log itself is one of them. Its next files will have as many.
+func areOfSteadyLog(files []*followedFile, log string) bool {
+	isTheLog := func(s *followedFile) bool { return filepath.Clean(s.Name) == log }
+	differs := func(s *followedFile) bool { return s.place().Line != files[0].place().Line }
+	return slices.ContainsFunc(files, isTheLog) && !slices.ContainsFunc(files, differs)
 }
 
 // hasAsManyLines reports whether an entry has exactly as many lines as were read of a file.

@@ -237,7 +237,9 @@ func (l listing) warnOfUnseenRotations(task *gstorm.TaskContext, last rotationSt
 		}
 		now := prefixsum.StampOf(e.info)
 		isReplaced := now.Inode != was.Inode || now.Size == 0 && now.Modified != was.Modified
-		isRotatedFile := func(other *entry) bool { return other != e && other.isCopyOf(e.name) }
+		isRotatedFile := func(other *entry) bool {
+			return other != e && other.isCopyOf(e.name) && other.info.ModTime().UnixNano() >= was.Modified
+		}
 		if isReplaced && !slices.ContainsFunc(l.entries, isRotatedFile) {
 			task.Logger.Warn("a log was replaced since the last run, and no rotated file is found, so its lines in between are missing: "+
 				"if it is rotated to another directory or name, add a pattern for that to the option path. gstorm reads gzip, zstd, xz and bzip2, and no other compression", slog.String("file", e.name))

@@ -300,7 +300,7 @@ func (f *followed) begin(e *entry, first start) error {
 		}
 		if source := f.sourceOfExtract(e); source != nil {
 			s.Finished, s.isExtract = true, true
-			f.task.Logger.Warn("a file has the name of a rotated one, and is not read, because all its lines are in another file of that log: if they are events of their own, add a pattern for it to the option path",
+			f.task.Logger.Warn("a file has the name of a rotated one, and is not read, because all its lines are in other files of that log: if they are events of their own, add a pattern for it to the option path",
 				slog.String("file", e.name), slog.String("source", source.name))
 		}
 	}

@@ -224,6 +224,25 @@ func TestAnExtractOfALogIsNotRead(t *testing.T) {
 	}
 }
 
+func TestAFileThatIsMadeOfSeveralFilesOfALogIsNotRead(t *testing.T) {
+	for name, r := range map[string]rotator{"live": {tasks: 1, lines: 20, state: true}, "restarts": {tasks: 1, lines: 20, restarts: true}} {
+		t.Run(name, func(t *testing.T) {
+			rotate(t, r, "app.log", func(r *rotator) {
+				r.log()
+				r.readAll()
+				r.rename("app.log", "app.log.1")
+				r.log()
+				r.readAll()
+				write(t, r.dir, "app.log-202701", r.text("app.log.1")+r.text("app.log"))
+				write(t, r.dir, "app.log.2027-01-05", r.want[3]+"\n"+r.want[27]+"\n"+r.want[28]+"\n")
+				r.readAll()
+				r.log()
+				r.finish()
+			})
+		})
+	}
+}
+
 func TestAMirroredLogWaitsForItsRotatedFile(t *testing.T) {
 	rotate(t, rotator{tasks: 1, lines: 20, state: true}, "app.log", func(r *rotator) {
 		r.log()

@@ -62,7 +62,7 @@ func OnError(what string) catalog.Option {
 }
 
 // JSONDetails is the documentation that all spouts that read JSON share.
-const JSONDetails = "A value may take several lines, and with `fields` the objects of a list are records, so a file may be one list. Blank lines are skipped. If an object has a key twice, the last one counts."
+const JSONDetails = "A value may take several lines, and with `fields` the objects of a list are records, so a file may be one list. Blank lines are skipped, and so is the line with which Ruby's Logger begins a file. If an object has a key twice, the last one counts."
 
 // JSONStreams returns the streams of all spouts that read JSON.
 func JSONStreams() []catalog.Stream { return recordStreams("each value; numbers keep all digits") }
@@ -119,7 +119,7 @@ func recordShape(v catalog.Values, values func(Line) ([]any, error)) (Shape, gst
 		switch {
 		case err == nil:
 			return Emission{Stream: gstorm.DefaultStream, Values: values}, nil
-		case onError == "skip":
+		case onError == "skip" || isLoggerBanner(l):
 			return Emission{}, nil
 		case onError == "fail":
 			return Emission{}, err
@@ -145,3 +145,6 @@ func parse(l Line, fields []string) ([]any, error) {
 	}
 	return []any{value}, err
 }
+
+// isLoggerBanner reports whether a line is the one that Ruby's Logger writes at the top of each new file, whatever the format of its records.
+func isLoggerBanner(l Line) bool { return strings.HasPrefix(l.Text, "# Logfile created on ") }

@@ -21,6 +21,7 @@ var (
 	compressedEnd = `(` + strings.ReplaceAll(strings.Join(fileglob.CompressedEndings, "|"), ".", `\.`) + `)?$`
 
 	setAside = regexp.MustCompile(`\.\d+` + setAsideMark + `$`)
+	digit    = regexp.MustCompile(`\d`)
 	// suffix matches what log rotation adds to a name: a number or a date, and the extension of a compressed file.
 	suffix = regexp.MustCompile(`(\.\d+(?:` + setAsideMark + `)?|[._-]\d{4}[\d._:T-]*)?` + compressedEnd)
 	// infix matches a date before the extension, as in app-2026-03-02.log.gz. Other numbers there are often those of processes or ports.
@@ -114,6 +115,12 @@ func MovedAlike(formerA, presentA, formerB, presentB string) bool {
 	}
 	shift := number(presentA) - number(formerA)
 	return shift > 0 && shift == number(presentB)-number(formerB)
+}
+
+// AreRotatedAlike reports whether two names have got their numbers or dates by the same rule.
+func AreRotatedAlike(a, b string) bool {
+	form := func(name string) string { return digit.ReplaceAllString(rotationOf(name), "0") }
+	return form(a) == form(b)
 }
 
 // IsBackup reports whether a name is one under which editors and people keep the former version of a file.
