@@ -149,5 +149,10 @@ func compareWithSpilling(t *rapid.T, made catalog.Made) {
 			}
 		},
 	})
-	both(func(k *keyedTask) { k.advance(math.MaxInt64, true) })
+	// A restart during the end of the input can leave an expired key of once to the next run, so only the results are compared.
+	plain.advance(math.MaxInt64, true)
+	spilling.advance(math.MaxInt64, true)
+	if !slices.Equal(plain.results, spilling.results) {
+		t.Fatalf("at the end, in memory: %q\nspilled: %q", plain.results, spilling.results)
+	}
 }
