@@ -151,8 +151,8 @@ func inFolder(path string) string {
 	return " in " + folder
 }
 
-// matches returns the files that match a pattern. Folders that match are left out; a folder that is named without a
-// pattern is an error.
+// matches returns the files that match a pattern. It leaves out folders, and symbolic links to files that match too. A folder that is named
+// without a pattern is an error.
 func matches(pattern string) ([]string, error) {
 	if info, err := os.Stat(pattern); err == nil { // the name may have characters that are special in patterns
 		if info.IsDir() {
@@ -166,9 +166,23 @@ func matches(pattern string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("path %q: %w", pattern, err)
 	}
-	return slices.DeleteFunc(names, func(name string) bool {
-		info, err := os.Stat(name)
+	isLink := map[string]bool{}
+	targets := map[fileID]bool{} // that match under their own names
+	names = slices.DeleteFunc(names, func(name string) bool {
+		info, err := os.Lstat(name)
+		if err == nil && info.Mode()&fs.ModeSymlink != 0 {
+			isLink[name] = true
+		} else if err == nil {
+			targets[idOf(info)] = true
+		}
 		return err != nil || info.IsDir()
+	})
+	return slices.DeleteFunc(names, func(name string) bool {
+		if !isLink[name] {
+			return false
+		}
+		info, err := os.Stat(name)
+		return err != nil || info.IsDir() || targets[idOf(info)]
 	}), nil
 }
 

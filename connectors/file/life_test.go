@@ -51,6 +51,8 @@ var schemes = map[string]scheme{
 	"numbers that shift":          {rotated: named("app.%d.log"), shifts: true},
 	"numbers that count up":       {rotated: named("app-%d.log")},
 	"winston":                     {rotated: named("app%d.log"), shifts: true},
+	"pm2":                         {rotated: named("app__2026-03-02_10-%02d-00.log"), copies: true},
+	"rotating-file-stream":        {rotated: dated("20060102-1504-01-app.log")},
 	"Serilog":                     {target: serilog, noLink: true},
 	"a container's log":           {target: func(int) string { return "pods/0.log" }, rotated: named("pods/0.log.202603%02d-100000")},
 	"a container that restarts":   {target: func(day int) string { return fmt.Sprintf("pods/%d.log", day+7) }},

@@ -391,10 +391,16 @@ func (p *place) checksum(e *entry) error {
 // followRenames gives each file without an offset the one that it had under another name: it was moved, or its path is written in another way.
 // Otherwise its lines would be counted again. A copy is a new file, unless it was taken along with the topology (relocated).
 func (f *files) followRenames() error {
-	former := map[uint64]string{} // the names that no task reads any more, by inode
+	former := map[uint64]string{} // the names that have lost their files, by inode
 	byBase := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(f.begun)) {
-		if _, listed := slices.BinarySearch(f.all, name); listed || f.begun[name].Offset == 0 {
+		if f.begun[name].Offset == 0 {
+			continue
+		}
+		if _, listed := slices.BinarySearch(f.all, name); listed {
+			if f.hasNextFileOfLog(name) {
+				former[f.begun[name].File] = name
+			}
 			continue
 		}
 		byBase[filepath.Base(name)] = append(byBase[filepath.Base(name)], name)
@@ -404,7 +410,7 @@ func (f *files) followRenames() error {
 			former[idOf(info).inode] = name
 		}
 	}
-	if len(byBase) == 0 {
+	if len(byBase)+len(former) == 0 {
 		return nil
 	}
 	for _, name := range f.all {
@@ -417,7 +423,7 @@ func (f *files) followRenames() error {
 		}
 		candidates := slices.Clone(byBase[filepath.Base(name)])
 		renamed, found := former[idOf(info).inode]
-		if found {
+		if wasEdited := found && logname.IsBackup(name) && slices.Contains(f.all, renamed); found && !wasEdited {
 			candidates = slices.Insert(candidates, 0, renamed)
 		}
 		candidates = slices.DeleteFunc(candidates, func(was string) bool {
@@ -438,16 +444,35 @@ func (f *files) followRenames() error {
 		at := f.begun[was]
 		delete(former, idOf(info).inode)
 		delete(f.begun, was)
+		_, isReused := slices.BinarySearch(f.all, was)
+		if isReused && f.stores(was) {
+			f.read[was], _ = json.Marshal(place{}) // numbers have no errors
+		} else if !isReused && own {
+			f.read[was] = nil
+		}
 		if !own {
 			continue
 		}
 		f.task.Logger.Info("a file has another name, and is read from its offset", slog.String("file", name), slog.String("was", was), slog.Int64("line", at.Line))
-		f.begun[name], f.read[was] = at, nil
+		f.begun[name] = at
 		if f.read[name], err = json.Marshal(at); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// hasNextFileOfLog reports whether the name of a log has another file than at the last run, with another beginning.
+func (f *files) hasNextFileOfLog(name string) bool {
+	at := f.begun[name]
+	if !logname.IsLog(name) || f.isTable || at.File == 0 {
+		return false
+	}
+	if info, err := os.Stat(name); err != nil || idOf(info).inode == at.File { // reading it reports an error
+		return false
+	}
+	beginsAlike, _ := hasBytesOf(name, place{Offset: at.Offset, Begin: at.Begin})
+	return !beginsAlike
 }
 
 // relocated reports whether one path is the end of the other, as those of a file are on a laptop and in a cluster's bundle.

@@ -24,8 +24,10 @@ var (
 	digit    = regexp.MustCompile(`\d`)
 	// suffix matches what log rotation adds to a name: a number or a date, and the extension of a compressed file.
 	suffix = regexp.MustCompile(`(\.\d+(?:` + setAsideMark + `)?|[._-]\d{4}[\d._:T-]*)?` + compressedEnd)
-	// infix matches a date before the extension, as in app-2026-03-02.log.gz. Other numbers there are often those of processes or ports.
-	infix = regexp.MustCompile(`[._-]20\d\d-?[01]\d-?[0-3]\d[\d._:T-]*?(\.[A-Za-z]+?)` + compressedEnd)
+	// infix matches a date before the extension, as in app-2026-03-02.log.gz, or app__2026-03-02.log of pm2. Other numbers there are often those of processes or ports.
+	infix = regexp.MustCompile(`(?:__|[._-])20\d\d-?[01]\d-?[0-3]\d[\d._:T-]*?(\.[A-Za-z]+?)` + compressedEnd)
+	// prefix matches the date, time and number that rotating-file-stream puts before a name, as in 20260302-0000-01-app.log.
+	prefix = regexp.MustCompile(`^20\d\d[01]\d[0-3]\d-\d{4}-\d{2,}-`)
 	// counter matches the last part of a name with a number before the extension, as in app.1.log, app-1.log and app1.log.
 	counter = regexp.MustCompile(`^(.*?[^._-])([._-]?)(\d+)(\.[A-Za-z]+)$`)
 )
@@ -70,12 +72,18 @@ func original(name string) string {
 	if log := Unrotated(name); log != Uncompressed(name) {
 		return log
 	}
+	if directory, base := filepath.Split(name); prefix.MatchString(base) {
+		return directory + Uncompressed(prefix.ReplaceAllString(base, ""))
+	}
 	return Unrotated(infix.ReplaceAllString(name, "$1"))
 }
 
 // Derived reports whether a name looks like that of a copy, as app.log.1, app.log.2.gz and app-old.log do for app.log.
 func Derived(name, source string) bool {
 	stem := filepath.Base(source)
+	if hasPrefixedName(name, stem) {
+		return true
+	}
 	if end := strings.IndexAny(stem, "._-"); end > 0 && !strings.HasPrefix(filepath.Base(name), stem[:end]) {
 		return false // quickly, because thousands of files may be compared with each other
 	}
@@ -84,6 +92,12 @@ func Derived(name, source string) bool {
 	extendsStem := ok && strings.IndexAny(rest, "._-") == 0
 	isAnotherName := name != source && base != root
 	return extendsStem && isAnotherName
+}
+
+// hasPrefixedName reports whether the last part of a name is that of a log after a prefix.
+func hasPrefixedName(name, log string) bool {
+	base := filepath.Base(name)
+	return strings.HasPrefix(base, "20") && prefix.MatchString(base) && original(base) == log
 }
 
 // File is a file that does not match a pattern, but belongs to the log of one that does.
@@ -145,6 +159,10 @@ func Find(pattern string, previous, next Links) (found []File) {
 		return ok
 	}
 	names, _ := fileglob.Glob(strings.TrimSuffix(pattern, filepath.Ext(pattern)) + "*")
+	if directory, base := filepath.Split(pattern); !strings.HasPrefix(base, "*") {
+		prefixed, _ := fileglob.Glob(directory + "20*-" + base + "*")
+		names = slices.Compact(slices.Sorted(slices.Values(append(names, prefixed...))))
+	}
 	for _, name := range names {
 		if matches(name) {
 			found = append(found, behindLink(name, previous, next)...)

@@ -2,6 +2,7 @@ package logname
 
 import (
 	"cmp"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,6 +46,9 @@ func Compare(a, b Age) int {
 func rotationOf(name string) string {
 	name = Uncompressed(name)
 	if added := name[len(Unrotated(name)):]; added != "" {
+		return added
+	}
+	if added := prefix.FindString(filepath.Base(name)); added != "" {
 		return added
 	}
 	if added := infix.FindString(name); added != "" {
