@@ -237,7 +237,6 @@ func (r *rebuilding) addWatermark(id string) {
 	}
 	// What the end of the input has flushed stays open in the branch, unless a sink keeps it. A copy gets no later chance to emit it.
 	// Rows that only waited for the watermark have to pass the gates too, or their results would count as obsolete, and then as new.
-	onlyDelays := traits.Delays && !traits.Windows
 	flushes := !r.branch[id] || r.continuesAfter(id) || r.compared != nil
 	if o == nil || !o.stateful() {
 		if flushes && r.hasReadAll(id) {
@@ -250,7 +249,7 @@ func (r *rebuilding) addWatermark(id string) {
 		r.doubt(consent.Cut, "the former version was stopped while %s was emitting the results of its watermark, so some would be missed or repeated: run that version until they are written", o.ID)
 	}
 	switch {
-	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()), h.ended && (onlyDelays || r.keepsFlushedWindows(id)):
+	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()), h.ended && (r.onlyDelays(id) || r.keepsFlushedWindows(id)):
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark

@@ -1,6 +1,7 @@
 package evolve
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,8 +79,22 @@ func (r *rebuilding) continuesAfter(id string) bool {
 
 // keepsFlushedWindows reports whether a bolt can emit all windows of the history, and still continue them. Its sinks then need not delete their rows meanwhile.
 func (r *rebuilding) keepsFlushedWindows(id string) bool {
-	holdsRows := func(other string) bool { return other != id && r.branch[other] && r.part(other).of.ToldTime() }
+	holdsRows := func(other string) bool {
+		return other != id && r.branch[other] && r.part(other).of.ToldTime() && !r.releasesAll(other)
+	}
 	return r.part(id).of.Revision() != rowkind.Never && !slices.ContainsFunc(r.upstream(id), holdsRows)
+}
+
+// onlyDelays reports whether the rows of a bolt wait for the watermark, and form no windows.
+func (r *rebuilding) onlyDelays(id string) bool {
+	traits := r.traitsOf(id)
+	return traits.Delays && !traits.Windows || r.part(id).of.Implementation.Name == "once"
+}
+
+// releasesAll reports whether a bolt that only delays rows emits all those of the history before the cut, because its input had ended.
+func (r *rebuilding) releasesAll(id string) bool {
+	former := r.former(id)
+	return former != nil && r.onlyDelays(id) && r.hasEventTime(id) && cmp.Or(r.inv.components[former.ID], &holdings{}).ended
 }
 
 // warnOfFlushedWindows names the bolts that revise their results, but whose former version has deleted its open windows at the end of its input,
