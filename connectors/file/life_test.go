@@ -43,23 +43,33 @@ func serilog(day int) string {
 	return fmt.Sprintf("app_%03d.log", day)
 }
 
+func winstonDaily(file int) string {
+	const filesInDay = 12
+	name := dated("days/web-2006-01-02.log")(file / filesInDay)
+	if file%filesInDay == 0 {
+		return name
+	}
+	return fmt.Sprintf("%s.%d", name, file%filesInDay)
+}
+
 var schemes = map[string]scheme{
-	"logrotate":                   {rotated: named("app.log.%d"), shifts: true},
-	"copytruncate":                {rotated: named("app.log.%d"), shifts: true, copies: true},
-	"a date before the extension": {rotated: dated("app-2006-01-02.log")},
-	"a time before the extension": {rotated: named("app-2026-03-02T10-%02d-00.000.log")},
-	"numbers that shift":          {rotated: named("app.%d.log"), shifts: true},
-	"numbers that count up":       {rotated: named("app-%d.log")},
-	"winston":                     {rotated: named("app%d.log"), shifts: true},
-	"pm2":                         {rotated: named("app__2026-03-02_10-%02d-00.log"), copies: true},
-	"rotating-file-stream":        {rotated: dated("20060102-1504-01-app.log")},
-	"Serilog":                     {target: serilog, noLink: true},
-	"a container's log":           {target: func(int) string { return "pods/0.log" }, rotated: named("pods/0.log.202603%02d-100000")},
-	"a container that restarts":   {target: func(day int) string { return fmt.Sprintf("pods/%d.log", day+7) }},
-	"a link that moves on":        {target: dated("days/web-2006-01-02.log")},
-	"a link beside its targets":   {target: dated("app.log.20060102")},
-	"a directory for each day":    {target: dated("logs/2006/01/02/app.log")},
-	"names that are dates":        {target: dated("days/2006-01-02.log")},
+	"logrotate":                    {rotated: named("app.log.%d"), shifts: true},
+	"copytruncate":                 {rotated: named("app.log.%d"), shifts: true, copies: true},
+	"a date before the extension":  {rotated: dated("app-2006-01-02.log")},
+	"a time before the extension":  {rotated: named("app-2026-03-02T10-%02d-00.000.log")},
+	"numbers that shift":           {rotated: named("app.%d.log"), shifts: true},
+	"numbers that count up":        {rotated: named("app-%d.log")},
+	"winston":                      {rotated: named("app%d.log"), shifts: true},
+	"pm2":                          {rotated: named("app__2026-03-02_10-%02d-00.log"), copies: true},
+	"rotating-file-stream":         {rotated: dated("20060102-1504-01-app.log")},
+	"Serilog":                      {target: serilog, noLink: true},
+	"a container's log":            {target: func(int) string { return "pods/0.log" }, rotated: named("pods/0.log.202603%02d-100000")},
+	"a container that restarts":    {target: func(day int) string { return fmt.Sprintf("pods/%d.log", day+7) }},
+	"a link that moves on":         {target: dated("days/web-2006-01-02.log")},
+	"a link to dates with numbers": {target: winstonDaily},
+	"a link beside its targets":    {target: dated("app.log.20060102")},
+	"a directory for each day":     {target: dated("logs/2006/01/02/app.log")},
+	"names that are dates":         {target: dated("days/2006-01-02.log")},
 }
 
 // life is a log that is written and rotated, and a job with checkpoints that reads it.

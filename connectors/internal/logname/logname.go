@@ -206,7 +206,8 @@ func behindLink(link string, previous, next Links) []File {
 // file of the next day.
 func rotatedTargets(link, target string) (found []File) {
 	directory, current := filepath.Split(target)
-	log := original(current)
+	logOf := func(name string) string { return original(original(name)) } // winston adds a number to a name with a date
+	log := logOf(current)
 	movesOn := log != current
 	if selectsOneFile := movesOn && original(link) != link; selectsOneFile {
 		return nil
@@ -218,7 +219,7 @@ func rotatedTargets(link, target string) (found []File) {
 		if name == current || !strings.HasPrefix(name, stem) {
 			continue
 		}
-		if isEarlier := !movesOn || name < current; original(name) == log && isEarlier {
+		if isEarlier := !movesOn || compareNumbers(numbersOf(name), numbersOf(current)) < 0; logOf(name) == log && isEarlier {
 			found = append(found, File{Name: directory + name, Log: link})
 		} else if of, series, _ := numbered(directory + name); of == target {
 			found = append(found, File{Name: directory + name, Log: link, Series: series})

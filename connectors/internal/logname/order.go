@@ -28,6 +28,13 @@ type Age struct {
 // Names decide only by their dates, because some programs count up and others down. Modification times come late, because compression can
 // change them.
 func Compare(a, b Age) int {
+	dateOfA, dateOfB := infix.FindString(Unrotated(a.Name)), infix.FindString(Unrotated(b.Name))
+	if dateOfA != "" && dateOfB != "" { // winston adds a number after the extension, which begins again on each day
+		if order := compareNumbers(numbersOf(dateOfA), numbersOf(dateOfB)); order != 0 {
+			return order
+		}
+		a.Generation, b.Generation = 0, 0
+	}
 	addedToA, addedToB := rotationOf(a.Name), rotationOf(b.Name)
 	if order := cmp.Or(cmp.Compare(a.Generation, b.Generation), trueFirst(addedToA != "", addedToB != "")); order != 0 {
 		return order
