@@ -151,7 +151,7 @@ func TestTheGapOfAReplacedLogNamesItsLinkAndWhatTheFlagDoes(t *testing.T) {
 		write(t, second, "app.log", strings.ToUpper(numbered(110)))
 		options := map[string]any{"path": filepath.Join(link, "app.log"), "follow": follow}
 		if err := os.Symlink(first, link); err != nil {
-			t.Skip(err)
+			t.Fatal(err)
 		}
 		_, err := runStored(t, s, options, -1, nil)
 		if err := errors.Join(err, os.Remove(link), os.Symlink(second, link)); err != nil {

@@ -272,7 +272,8 @@ func (l listing) warnOfOutrunRotations(task *gstorm.TaskContext, last rotationSt
 // log. Otherwise it may have been read before, or be from before the job's first run.
 func (f *followed) checkDenied(e *entry, first start) error {
 	precedesSeek := first.skipRotated && !first.resumes
-	if !e.isDenied || e.isStranger || precedesSeek || f.denied[idOf(e.info)] {
+	isNewlyDenied := e.isDenied && !f.denied[idOf(e.info)]
+	if !isNewlyDenied || e.isStranger || precedesSeek {
 		return nil
 	}
 	if f.denied == nil {

@@ -423,7 +423,8 @@ func (f *files) followRenames() error {
 		}
 		candidates := slices.Clone(byBase[filepath.Base(name)])
 		renamed, found := former[idOf(info).inode]
-		if wasEdited := found && logname.IsBackup(name) && slices.Contains(f.all, renamed); found && !wasEdited {
+		isBackupOfEdit := found && logname.IsBackup(name) && slices.Contains(f.all, renamed)
+		if found && !isBackupOfEdit {
 			candidates = slices.Insert(candidates, 0, renamed)
 		}
 		candidates = slices.DeleteFunc(candidates, func(was string) bool {

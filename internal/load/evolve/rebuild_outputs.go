@@ -88,20 +88,20 @@ type result struct {
 	isTotal       bool              // each of its rows can depend on input of any age
 	hasState      bool              // a row is computed from several events
 	totalsCalls   bool              // see Plan.TotalsCalls
-	remembers     string            // see job.Traits.Remembers
+	allTimeStep   string            // see job.Traits.AllTimeStep
 }
 
 // noteResult adds the result of an exit to the plan, and gives the exit the range of --since.
 func (r *rebuilding) noteResult(exit *plan.Exit) result {
-	aggregates, accumulates, remembers := false, false, ""
+	aggregates, accumulates, allTimeStep := false, false, ""
 	for _, id := range r.upstream(exit.From) {
 		n, traits := r.part(id), r.traitsOf(id)
 		counts := n.Kind == "count" || n.Class == "persistent_aggregate"
 		aggregates = aggregates || counts || traits.Aggregates
 		accumulates = accumulates || traits.Accumulates || len(n.States) > 0 && !counts
-		remembers = cmp.Or(remembers, traits.Remembers)
+		allTimeStep = cmp.Or(allTimeStep, traits.AllTimeStep)
 	}
-	found, to := result{output: exit.To, remembers: remembers, hasState: aggregates || accumulates || r.afterWindows(exit.From)}, r.part(exit.To)
+	found, to := result{output: exit.To, allTimeStep: allTimeStep, hasState: aggregates || accumulates || r.afterWindows(exit.From)}, r.part(exit.To)
 	if exit.Upserts && to.Kind != codeKind {
 		found.time = r.timeOf(*exit, !found.hasState)
 	}

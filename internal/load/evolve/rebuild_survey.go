@@ -240,9 +240,9 @@ func (p *Plan) doubtTotals() {
 	for _, r := range p.results {
 		if r.isTotal {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can", plan.ShortName(r.output)) + siblings})
-		} else if r.remembers != "" {
+		} else if r.allTimeStep != "" {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new. "+
-				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.remembers)})
+				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})
 		}
 	}
 }

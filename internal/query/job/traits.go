@@ -34,9 +34,9 @@ type Traits struct {
 	Inputs []InputTraits
 	// Aggregates says that a result depends on rows of any age, unless its key has a time. With Accumulates it does so even then.
 	Aggregates, Accumulates bool
-	// Remembers describes a step whose result for a key depends on rows of any age, although a later key may have a time, as that of a customer's
+	// AllTimeStep describes a step whose result for a key depends on rows of any age, although a later key may have a time, as that of a customer's
 	// first order does; "": there is none.
-	Remembers string
+	AllTimeStep string
 	// Period is the longest time that a row of its windows or groups is known to cover.
 	Period timerange.Period
 	// Volatile has a clause for each reason why the same input can give another result at another time.
@@ -170,12 +170,12 @@ func (t *Traits) add(n *operator.Node) {
 	case *operator.Group:
 		t.Windows, t.Aggregates, ttl = t.Windows || step.Windowed, t.Aggregates || !step.Windowed, step.TTL
 		if !step.Windowed && !step.KeyHasTime {
-			t.Remembers = n.About
+			t.AllTimeStep = n.About
 		}
 	case *operator.Top:
 		t.Windows, t.Aggregates, ttl = t.Windows || step.Windowed, t.Aggregates || !step.Windowed, step.TTL
 		if keepsLatest := step.Limit == 1 && len(step.Order) > 0 && step.Order[0].Descending; !step.Windowed && !step.KeyHasTime && !keepsLatest {
-			t.Remembers = n.About
+			t.AllTimeStep = n.About
 		}
 	case *operator.Over:
 		t.Accumulates = true
