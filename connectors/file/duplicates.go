@@ -1,9 +1,7 @@
 package file
 
 import (
-	"bufio"
 	"bytes"
-	"errors"
 	"hash/crc32"
 	"io"
 	"log/slog"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/file/internal/extract"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 )
@@ -192,54 +191,26 @@ func warnOfOverlap(task *gstorm.TaskContext, name, original string) {
 		"If it replaces the original, remove that, and "+repairAdvice, slog.String("file", name), slog.String("original", original))
 }
 
-const (
-	// mostExtractBytes is how much of each end of a file is compared with the lines of its log.
-	mostExtractBytes = 256 << 10
-	// fewestExtractBytes is from which size on different lines do not recur in a log by chance.
-	fewestExtractBytes = 64
-	// mostExtractSources is how many of the latest files of a log are searched for a file that is named like its rotated ones.
-	// Each rotation brings such a file, so the search has to be short.
-	mostExtractSources = 3
-)
+// mostExtractSources is how many of the latest files of a log are searched for a file that is named like its rotated ones.
+// Each rotation brings such a file, so the search has to be short.
+const mostExtractSources = 3
 
 // sourceOfExtract returns a file of a log from which lines of an entry were copied, as by grep, tail or cat, if the log's files have all
 // of them; nil: they do not. It only concerns an entry that no pattern matches.
 func (f *followed) sourceOfExtract(e *entry) *entry {
-	if e.matched || e.compressed || e.info.Size() < fewestExtractBytes {
+	if e.matched || e.compressed || e.info.Size() < extract.FewestBytes {
 		return nil
 	}
-	sample := e.sampleOfLines()
-	missing := maps.Clone(sample)
+	search := extract.NewSearch(e.info.Size(), e.textAt)
 	for _, source := range f.possibleSources(e) {
-		if len(missing) == 0 {
+		if search.IsOver() {
 			break
 		}
-		isPartlyFound := len(missing) < len(sample)
-		hasOthers := source.strikeOut(missing, sample)
-		if len(missing) == 0 && (hasOthers || isPartlyFound) {
+		if source.lookFor(search); search.Succeeded() {
 			return source
 		}
 	}
 	return nil
-}
-
-// sampleOfLines returns the lines at both ends of a file, with their line breaks. It returns none if a line recurs, because a log whose
-// lines recur can have them in each of its files.
-func (e *entry) sampleOfLines() map[string]bool {
-	wholeLines := func(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }
-	text := wholeLines(e.textAt(0, 2*mostExtractBytes))
-	if e.info.Size() > 2*mostExtractBytes {
-		_, end, _ := bytes.Cut(e.textAt(e.info.Size()-mostExtractBytes, mostExtractBytes), []byte("\n"))
-		text = append(wholeLines(text[:min(len(text), mostExtractBytes)]), wholeLines(end)...)
-	}
-	sample := map[string]bool{}
-	for line := range bytes.Lines(text) {
-		if sample[string(line)] {
-			return nil
-		}
-		sample[string(line)] = true
-	}
-	return sample
 }
 
 // possibleSources returns the files of its log from which an entry may have been made, the latest first.
@@ -267,27 +238,14 @@ func (f *followed) possibleSources(e *entry) []*entry {
 	return sources[:min(len(sources), most)]
 }
 
-// strikeOut removes the lines of a file from missing, and reports whether the file has any that are not in sample.
-func (e *entry) strikeOut(missing, sample map[string]bool) (hasOthers bool) {
+// lookFor has a search look in the file. Errors are reported when the file is read.
+func (e *entry) lookFor(search *extract.Search) {
 	file, err := e.open()
-	if err != nil { // reading the file reports it
-		return false
+	if err != nil {
+		return
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	text, _, err := codec.Decompress(io.NewSectionReader(file, 0, math.MaxInt64))
-	if err != nil {
-		return false
+	if text, _, err := codec.Decompress(io.NewSectionReader(file, 0, math.MaxInt64)); err == nil {
+		search.Look(text)
 	}
-	for from := bufio.NewReaderSize(text, mostExtractBytes); len(missing) > 0 || !hasOthers; {
-		line, err := from.ReadSlice('\n')
-		if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
-			break
-		}
-		if sample[string(line)] {
-			delete(missing, string(line))
-		} else {
-			hasOthers = true
-		}
-	}
-	return hasOthers
 }

@@ -235,7 +235,8 @@ func (b *bucket) next(ctx context.Context) (found bool, err error) {
 			return true, err
 		}
 		b.leave()
-		if needsAll := b.replay != nil || b.isExport; needsAll || b.last.End > 0 && b.task.Commits {
+		needsAll, isPartlyStored := b.replay != nil || b.isExport, b.last.End > 0 && b.task.Commits
+		if needsAll || isPartlyStored {
 			if err := b.gap(why); err != nil {
 				return false, err
 			}

@@ -122,8 +122,9 @@ func (c Copy) alter(own, column Column, previous, source *Table) (steps []Step) 
 		needed = c.stored(*was, previous, own)
 	}
 	rounds := was != nil && has.rounds(needs) && !has.rounds(needed)
+	becomesJSONB := was != nil && was.Type == "json" && column.Type == "jsonb"
 	switch isAlike := has.family == needs.family && has.array == needs.array; {
-	case was != nil && was.Type == "json" && column.Type == "jsonb" && own.Type == "json" && c.Dialect == PostgreSQL: // for the operators of jsonb
+	case becomesJSONB && own.Type == "json" && c.Dialect == PostgreSQL: // for the operators of jsonb
 		own.Type = column.Type
 		steps = []Step{{SQL: c.retype(own, "")}}
 	case isAlike && has.holds(needs):

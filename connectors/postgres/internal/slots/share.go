@@ -98,7 +98,8 @@ func (r *Reader) Assign(ctx context.Context, conn *pgconn.PgConn, siblings []*Re
 // add adds a reader. The claim gets the best evidence, which is an offset that names the slot.
 func (s *Slot) add(r *Reader) {
 	s.readers = append(s.readers, r)
-	if r.Stored != nil && (s.Claim.stored == nil || r.Stored.Slot == s.Name) {
+	hasBetterClaim := r.Stored != nil && (s.Claim.stored == nil || r.Stored.Slot == s.Name)
+	if hasBetterClaim {
 		s.Claim.stored = r.Stored
 	}
 }
