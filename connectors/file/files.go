@@ -315,6 +315,7 @@ func (f *files) end() error {
 	f.order.End()
 	name := f.now.name
 	f.noteContent(f.now)
+	f.warnOfCutEnd(f.now)
 	if err := f.leave(); err != nil {
 		return err
 	}
@@ -374,6 +375,7 @@ func (f *files) Seek(positions map[string]json.RawMessage) (err error) {
 		return err
 	}
 	maps.Copy(f.begun, adopted)
+	warnOfHoles(f.task, slices.Collect(maps.Keys(f.begun)), f.all)
 	if err := f.followRenames(); err != nil {
 		return err
 	}

@@ -135,6 +135,10 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 	for _, s := range f.files {
 		s.close()
 	}
+	var former []string
+	for _, s := range files {
+		former = append(former, s.Name)
+	}
 	f.setFiles(slices.DeleteFunc(files, func(s *followedFile) bool { return !f.owns(s.Key) }))
 	for _, s := range f.files {
 		if s.adopted != "" {
@@ -148,6 +152,7 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 		return err
 	}
 	f.listing.warnOfOutrunRotations(f.task, state, known)
+	warnOfHoles(f.task, former, f.listing.names())
 	return nil
 }
 

@@ -268,6 +268,26 @@ func (l listing) warnOfOutrunRotations(task *gstorm.TaskContext, last rotationSt
 	}
 }
 
+// warnOfHoles names the logs with dates in their names whose files were removed before a run could see them, as by retention.
+// former are the names of the last run.
+func warnOfHoles(task *gstorm.TaskContext, former, present []string) {
+	if task.Index > 0 {
+		return
+	}
+	for _, hole := range logname.Holes(former, present) {
+		task.Logger.Warn("all files of a log that the last run has seen are gone, and so are those of the next dates, whose lines are missing: "+
+			"restore them if there were any, and run the job more often or keep more files", slog.String("after", hole.After), slog.String("before", hole.Before))
+	}
+}
+
+// names returns the names of the files.
+func (l listing) names() (names []string) {
+	for _, e := range l.entries {
+		names = append(names, e.name)
+	}
+	return names
+}
+
 // checkDenied reports a rotated file that the process may not read, once in a run. It is a gap if it was written after all that is known of its
 // log. Otherwise it may have been read before, or be from before the job's first run.
 func (f *followed) checkDenied(e *entry, first start) error {

@@ -317,7 +317,9 @@ func (t *tail) resumeChecked(p place, task *gstorm.TaskContext, l line.Limits) e
 	if p, err = p.recoded(t.file, l); err != nil {
 		return fmt.Errorf("resume in %s: %w", t.name, err)
 	}
-	t.warnOfSplitLine(p, t.info.Size(), task, l)
+	if err := t.checkSplitLine(p, task, l); err != nil {
+		return err
+	}
 	if err := t.resume(p, l); !errors.Is(err, io.EOF) {
 		return err
 	}

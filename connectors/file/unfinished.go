@@ -7,12 +7,16 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/openfile"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/model/history"
 )
 
 // unfinishedPatience is how long a followed file may end within a record before the log says so.
@@ -52,25 +56,65 @@ func (f *files) nextLine() (line.Line, error) {
 		}
 		return l, err
 	}
-	if t.isHeld = t.isBeingWritten() || t.endsWithinNewJSON(); !t.isHeld {
+	if t.isHeld = f.isBeingWritten(t); !t.isHeld {
 		return t.last()
 	}
 	f.task.Logger.Warn("a file is still being written, so its unfinished last line is left to the next run", slog.String("file", t.name))
 	return line.Line{}, io.EOF
 }
 
-// isBeingWritten reports whether a file has a writer, or has grown since it was opened. Only the second shows the writers of other users.
-func (t *tail) isBeingWritten() bool {
-	if openfile.HasWriter(t.name) {
+// writerOf is replaced by tests, which can't make files of other users.
+var writerOf = openfile.Writer
+
+// isBeingWritten reports whether a file that ends within a line has a writer. That of another user only shows if the file has grown since
+// it was opened, or was just modified and ends as no complete one does.
+func (f *files) isBeingWritten(t *tail) bool {
+	hasWriter, isKnown := writerOf(t.name)
+	if info, err := t.file.Stat(); hasWriter || err == nil && info.Size() > t.info.Size() {
 		return true
 	}
-	info, err := t.file.Stat()
-	return err == nil && info.Size() > t.info.Size()
+	if isNew := time.Since(t.info.ModTime()).Abs() < t.patience(); !isNew {
+		return false
+	}
+	return line.EndsWithinJSON(t.Cutter) || !isKnown && f.lacksUsualBreak(t)
 }
 
-// endsWithinNewJSON reports whether a file that was just modified ends within a value. Its writer may be another user's, and have the rest in its buffer.
-func (t *tail) endsWithinNewJSON() bool {
-	return time.Since(t.info.ModTime()).Abs() < t.patience() && line.EndsWithinJSON(t.Cutter)
+const (
+	// fewestNeighbours is how many files have to end with a line break before that is usual.
+	fewestNeighbours = 2
+	// mostNeighbours is how many files on each side of one, in the order of names, are looked at for that.
+	mostNeighbours = 32
+)
+
+// lacksUsualBreak reports whether a file ends within a cell, although its writer is known to end with a line break: it did so at the last
+// run, or the other files do.
+func (f *files) lacksUsualBreak(t *tail) bool {
+	if t.packed || f.isTable || !t.info.Mode().IsRegular() || !openfile.EndsWithinCell(t.name) {
+		return false
+	}
+	if before := f.begun[t.name]; before.Size > 0 {
+		last := make([]byte, 1)
+		_, err := t.file.Unobserved().ReadAt(last, before.Size-1)
+		return err == nil && last[0] == '\n'
+	}
+	i, _ := slices.BinarySearch(f.all, t.name)
+	near := f.all[max(0, i-mostNeighbours):min(len(f.all), i+mostNeighbours)]
+	endsAlike := func(other string) bool { return other != t.name && isRegular(other) && openfile.EndsWithinCell(other) }
+	return len(near) > fewestNeighbours && !slices.ContainsFunc(near, endsAlike)
+}
+
+func isRegular(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// warnOfCutEnd names a file whose last line this run has read, although it is probably only the beginning of that line.
+func (f *files) warnOfCutEnd(t *tail) {
+	hasReadLastLine := !t.isHeld && t.until == 0 && t.behind.End > f.begun[t.name].Offset
+	if hasReadLastLine && f.task.Commits && !f.limits.IsJSON() && f.lacksUsualBreak(t) {
+		f.task.Logger.Warn("a file lacks the usual line break at its end, as after an interrupted upload, so its last row may be cut short and later ones missing: "+
+			"if so, upload it again under the same name, and the next run names the repair", slog.String("file", t.name), slog.Int64("line", t.reached().Line))
+	}
 }
 
 // isUnfinished reports whether the file ended within a record at the last look. t may be nil.
@@ -151,21 +195,36 @@ func (f *followed) warnOfUnfinished(patience time.Duration) {
 		slog.String("file", names[0]), slog.Int("files", len(names)))
 }
 
-// warnOfSplitLine warns if a file has grown within the last line that was read of it, so that only a part of this line was emitted.
-func (t *tail) warnOfSplitLine(p place, size int64, task *gstorm.TaskContext, l line.Limits) {
+// isLineSplit reports whether a file has grown within the last line that was read of it, so that only a part of this line was emitted.
+func (t *tail) isLineSplit(p place, size int64, l line.Limits) bool {
 	around := make([]byte, 2)
 	if p.Offset == 0 || size <= p.Offset || t.packed {
-		return
+		return false
 	}
 	if _, err := t.file.ReadAt(around, p.Offset-1); err != nil { // reading the file reports that
-		return
+		return false
 	}
 	wasWhole := strings.ContainsAny(string(around), "\r\n") || l.IsJSON() // a part of a JSON value is invalid
+	return !wasWhole && t.plain(l)
+}
+
+// checkSplitLine returns a *history.ChangedError for an upload with such a line. A log only gets a warning, because it could happen at each run.
+func (t *tail) checkSplitLine(p place, task *gstorm.TaskContext, l line.Limits) error {
+	if isUpload := !logname.IsLog(logname.Unrotated(t.name)); isUpload && !acceptsLoss(task) && t.isLineSplit(p, t.info.Size(), l) {
+		return history.Changed(fmt.Errorf("line %d of %s was read before its writer had finished it, so its row is wrong. "+
+			"Have uploads renamed when they are complete, and set the option follow for files that grow. --accept-loss keeps that row, and continues within the line", p.Line, t.name))
+	}
+	t.warnOfSplitLine(p, t.info.Size(), task, l)
+	return nil
+}
+
+// warnOfSplitLine warns if isLineSplit.
+func (t *tail) warnOfSplitLine(p place, size int64, task *gstorm.TaskContext, l line.Limits) {
 	prevention := "For files that grow, set the option follow, which also works with --catch-up"
 	if t.content != nil {
 		prevention = "Have uploads renamed when they are complete, or raise the option finished_after"
 	}
-	if !wasWhole && t.plain(l) {
+	if t.isLineSplit(p, size, l) {
 		task.Logger.Warn("a line was read before its writer had finished it, so its row may be wrong: to correct that, reset this spout and rebuild its readers, as the manual says of files that were edited. "+prevention,
 			slog.String("file", t.name), slog.Int64("line", p.Line))
 	}

@@ -108,3 +108,27 @@ func TestALineAfterNULBytesNamesItsCause(t *testing.T) {
 		}
 	}
 }
+
+func TestALineOfAnUnknownWriterIsLeftIfTheOtherFilesEndWithALineBreak(t *testing.T) {
+	defer func(usual func(string) (bool, bool)) { writerOf = usual }(writerOf)
+	writerOf = func(string) (bool, bool) { return false, false }
+	dir, s := t.TempDir(), stored{}
+	for name, text := range map[string]string{"1.txt": "1\n", "2.txt": "2\n", "3.txt": ""} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct{ added, want string }{{"3\n12", "1 2 3"}, {"50\n", "1250"}, {"4", ""}, {"00\n", "400"}} {
+		add(t, filepath.Join(dir, "3.txt"), step.added)
+		task := connectortest.Task(t, 0, 1)
+		task.Commits = true
+		rows, err := s.runAs(t, build(t, gstorm.SpoutKind, "lines", map[string]any{"path": filepath.Join(dir, "*.txt")}).NewSpout(), -1, task)
+		var lines []string
+		for _, row := range rows {
+			lines = append(lines, fmt.Sprint(row.Values[0]))
+		}
+		if got := strings.Join(lines, " "); err != nil || got != step.want {
+			t.Fatalf("after %q the run gives %q and %v, want %q", step.added, got, err, step.want)
+		}
+	}
+}

@@ -7,22 +7,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// HasWriter reports whether a process is known to have a file open for writing. The kernel then refuses a read lease with EAGAIN; see fcntl(2).
+// Writer reports whether a process has a file open for writing. The kernel then refuses a read lease with EAGAIN; see fcntl(2).
 // It tells that only to the file's owner and to root. NFS and SMB also refuse a lease that their server has not delegated.
-func HasWriter(path string) bool {
+func Writer(path string) (has, isKnown bool) {
 	file, err := os.Open(path)
 	if err != nil {
-		return false
+		return false, false
 	}
 	defer func() { _ = file.Close() }() // it ends the lease
 	var system unix.Statfs_t
 	if unix.Fstatfs(int(file.Fd()), &system) != nil {
-		return false
+		return false, false
 	}
 	switch uint32(system.Type) {
 	case unix.NFS_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC:
-		return false
+		return false, false
 	}
 	_, err = unix.FcntlInt(file.Fd(), unix.F_SETLEASE, unix.F_RDLCK)
-	return errors.Is(err, unix.EAGAIN)
+	has = errors.Is(err, unix.EAGAIN)
+	return has, has || err == nil
 }

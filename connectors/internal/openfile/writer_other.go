@@ -2,5 +2,5 @@
 
 package openfile
 
-// HasWriter returns false, because only Linux tells whether a file is open for writing.
-func HasWriter(string) bool { return false }
+// Writer knows nothing, because only Linux tells whether a file is open for writing.
+func Writer(string) (has, isKnown bool) { return false, false }

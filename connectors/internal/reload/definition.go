@@ -170,6 +170,8 @@ type header struct {
 	EndsWithBreak bool `json:"ends_with_break,omitempty"`
 	// HasHeader says that the files had a header.
 	HasHeader bool `json:"has_header,omitempty"`
+	// Last has the last rows of the files.
+	Last lastRows `json:"last,omitzero"`
 }
 
 func headerOf(v catalog.Values) header {

@@ -1,15 +1,12 @@
 package reload
 
 import (
-	"bytes"
 	"fmt"
 	"hash/crc32"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/openfile"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 )
@@ -59,33 +56,7 @@ func (v version) openForWriting() string {
 
 // endsWithBreak reports whether there are files, and none of them ends within a line.
 func (v version) endsWithBreak() bool {
-	return len(v.paths) > 0 && !slices.ContainsFunc(v.paths, endsWithinLine)
-}
-
-// endsWithinLine reports whether the last byte of a file is no line break.
-func endsWithinLine(path string) bool { return endsWithOther(path, "\r\n") }
-
-// endsWithinCell is endsWithinLine for a file of text whose last byte does not close its record either.
-func endsWithinCell(path string) bool {
-	isCompressed := path != logname.Uncompressed(path)
-	return !isCompressed && endsWithOther(path, "\r\n\"}]")
-}
-
-// endsWithOther reports whether a file has a last byte, which is none of some.
-func endsWithOther(path, ends string) bool {
-	file, err := os.Open(path)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = file.Close() }() // it was only read
-	info, err := file.Stat()
-	if err != nil {
-		return false
-	}
-	tail := make([]byte, min(info.Size(), 2))
-	_, err = file.ReadAt(tail, info.Size()-int64(len(tail)))
-	tail = bytes.TrimSuffix(tail, []byte{0}) // the second half of a character in UTF-16
-	return err == nil && len(tail) > 0 && strings.IndexByte(ends, tail[len(tail)-1]) < 0
+	return len(v.paths) > 0 && !slices.ContainsFunc(v.paths, openfile.EndsWithinLine)
 }
 
 // EmptyError returns the error for the file of a table that has no content.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/internal/openfile"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
@@ -25,12 +26,14 @@ const maxKeyParts = 64
 
 // load is how far a reader has come.
 type load struct {
-	begun     time.Time
-	records   int
-	keyParts  uint64 // has a bit for each field of the key that a valid record has a value in
-	acks      []any
-	lastBadIn string // the file of the last record, if that is invalid
-	damage    error
+	begun        time.Time
+	records      int
+	keyParts     uint64 // has a bit for each field of the key that a valid record has a value in
+	acks         []any
+	lastBadIn    string // the file of the last record, if that is invalid
+	damage       error
+	last         lastRows // while it is compared
+	hasFormerEnd bool     // it has one of the last rows of the former load
 	// updateAs is the operation of the rows that replace others.
 	updateAs string
 }
@@ -81,7 +84,7 @@ func (s *spout) chooseLoad() error {
 // currentHeader returns the header of digests that agree with the offsets.
 func (s *spout) currentHeader() header {
 	h := s.header
-	h.EndsWithBreak, h.HasHeader = s.stored.EndsWithBreak, s.stored.HasHeader
+	h.EndsWithBreak, h.HasHeader, h.Last = s.stored.EndsWithBreak, s.stored.HasHeader, s.stored.Last
 	if s.Follow == nil { // a follower notices a file that is gone
 		h.Files = s.watch.current.names()
 	}
@@ -282,7 +285,7 @@ func (s *spout) incompleteness() error {
 		return fmt.Errorf("all of its %d records lack the field %s of their key", s.load.records, s.keyNames[s.lostKeyPart()])
 	case s.stored.HasHeader && s.hasHeader(files, false) && !s.acceptsLoss():
 		return errors.New("its first line does not name the declared columns, as that of the last export did. --accept-loss reads them by position")
-	case s.load.lastBadIn != "" && endsWithinLine(s.load.lastBadIn):
+	case s.load.lastBadIn != "" && openfile.EndsWithinLine(s.load.lastBadIn):
 		return fmt.Errorf("%s ends within an invalid record, as after an interrupted export", s.load.lastBadIn)
 	case s.seemsCutInLastCell():
 		return fmt.Errorf("%s lacks rows, and ends within a changed one, as after an interrupted export; if it is complete, add a line break at its end", s.file)
@@ -303,16 +306,21 @@ func (s *spout) noteHeader(files version) {
 // lostLookups is what the next load does not repair.
 const lostLookups = "Events that a lookup misses meanwhile only come back by a rebuild"
 
-// warnOfShrinking names a load that leaves far fewer rows, because an export that breaks off after a whole row looks like that.
+// warnOfShrinking names a load that leaves far fewer rows, or lacks the last ones, because an export that breaks off after a whole row looks like that.
 func (s *spout) warnOfShrinking(inserts, deletes int) {
 	const fewestRows, share = 10, 4
+	const consequence = "If its export broke off, the next one brings them back. " + lostLookups + ". To prevent that, export to another name, and rename the file when it is complete"
 	before, lost := s.digests.rows.Len(), deletes-inserts
+	lacksEnd := s.stored.Last.isFull() && !s.load.hasFormerEnd && lost >= len(s.stored.Last) && before >= fewestRows
+	counts := []any{slog.Int("rows", before-lost), slog.Int("before", before)}
 	switch {
 	case deletes > 0 && s.load.keyParts == 0:
 		s.task.Logger.Warn("the table has no rows any more, so all that it had are deleted: if its export has failed, the next one brings them back. " + lostLookups)
-	case !s.isInDatabase() && lost >= fewestRows && lost*share >= before:
-		s.task.Logger.Warn("the file has far fewer rows than before, and the others are deleted. If its export broke off, the next one brings them back. "+
-			lostLookups+". To prevent that, export to another name, and rename the file when it is complete", slog.Int("rows", before-lost), slog.Int("before", before))
+	case s.isInDatabase():
+	case lost >= fewestRows && lost*share >= before:
+		s.task.Logger.Warn("the file has far fewer rows than before, and the others are deleted. "+consequence, counts...)
+	case lacksEnd:
+		s.task.Logger.Warn("the file lacks the rows that were at its end, so they are deleted. "+consequence, counts...)
 	}
 }
 
@@ -327,7 +335,7 @@ func (s *spout) warnOfFormerExports() {
 
 // seemsCutInLastCell reports whether a load ends with a record that is valid, but is probably only the beginning of its line.
 func (s *spout) seemsCutInLastCell() bool {
-	lacksUsualBreak := s.stored.EndsWithBreak && endsWithinCell(s.file)
+	lacksUsualBreak := s.stored.EndsWithBreak && openfile.EndsWithinCell(s.file)
 	return lacksUsualBreak && s.difference.lastDiffers && s.difference.deletes() > 0
 }
 
@@ -454,7 +462,7 @@ func (s *spout) endEmitting() error {
 		return err
 	}
 	s.isBlind, s.stored = false, s.currentHeader()
-	s.stored.EndsWithBreak = s.watch.tried.endsWithBreak()
+	s.stored.EndsWithBreak, s.stored.Last = s.watch.tried.endsWithBreak(), s.load.last
 	s.noteHeader(s.watch.tried)
 	s.finishLoad()
 	switch {
@@ -472,5 +480,5 @@ func (s *spout) endEmitting() error {
 func (s *spout) cannotFollow() bool {
 	files := s.watch.current
 	isFollowedExport := s.Follow != nil && !s.isLog()
-	return isFollowedExport && slices.ContainsFunc(files.paths, endsWithinLine) && files.openForWriting() == ""
+	return isFollowedExport && slices.ContainsFunc(files.paths, openfile.EndsWithinLine) && files.openForWriting() == ""
 }

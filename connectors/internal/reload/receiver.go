@@ -43,10 +43,14 @@ func (r receiver) Emit(stream string, _ int, values gstorm.Values) {
 			return
 		}
 		if r.phase == comparing {
+			r.load.hasFormerEnd = r.stored.Last.has(r.load.last.add(row.key)) || r.load.hasFormerEnd
 			r.difference.add(row, r.file, r.line)
 			return
 		}
 		r.digests.note(row)
+		if r.phase == passing {
+			r.stored.Last.add(row.key)
+		}
 	}
 	if r.phase == passing {
 		r.emitRow(values, r.insertion())

@@ -171,7 +171,8 @@ func (s *spout) emitRow(values []any, operation any) {
 
 // insertion returns the operation of a new row.
 func (s *spout) insertion() string {
-	if isFirstLoad := s.stored.Initial || s.replay != nil || !s.tracks; isFirstLoad && s.isInDatabase() {
+	isFirstLoad := s.stored.Initial || s.replay != nil || !s.tracks
+	if isFirstLoad && s.isInDatabase() {
 		return rowkind.ReloadSnapshot
 	}
 	return rowkind.ReloadInsert
