@@ -343,7 +343,7 @@ func (f *followed) resumeEdited(s *followedFile, e *entry) error {
 	if hasArchive := s.entry != nil && s.entry.compressed; isCopy && hasArchive { // it has no checksum
 		isCopy = e.textSum(read.Offset) == s.entry.textSum(read.Offset)
 	}
-	if isLoss := !isCopy && read.Offset > 0; isLoss {
+	if isLoss := !isCopy && read.Offset > 0 && !e.hasLinesOf(read.place); isLoss {
 		if err := f.noteEdit(read, e.name); err != nil {
 			if !s.rewrittenAt.IsZero() {
 				err = fmt.Errorf("%w. If it is the next file of a log instead, start again without a flag once the rotated file is there", err)
@@ -361,6 +361,20 @@ func (f *followed) resumeEdited(s *followedFile, e *entry) error {
 		}
 	}
 	return f.attach(s, e)
+}
+
+// hasLinesOf reports whether a file has all lines up to a place. It may differ after them, where a row of totals was.
+func (e *entry) hasLinesOf(read place) bool {
+	if coversAll := read.Sum != nil && read.Sum.From == 0 && read.Sum.To >= read.Offset; !coversAll || e.compressed {
+		return false
+	}
+	file, err := e.open()
+	if err != nil { // reading the file reports it
+		return false
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	intact, err := read.Sum.IsIn(file, e.info)
+	return intact && err == nil
 }
 
 // noteEdit is logEdit. Without checkpoints it only warns.

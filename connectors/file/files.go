@@ -47,6 +47,7 @@ type files struct {
 	begun      map[string]place                 // where the last run was, by file
 	read       map[string]json.RawMessage       // positions in files that were begun
 	contents   *contentIndex                    // of begun; nil: not needed yet
+	endings    *endings                         // see lacksUsualBreak; nil: not needed yet
 	replaced   forgotten                        // the files whose names others have taken, with --accept-loss
 	keyed      *keyedlog.Check                  // nil: the rows have no key
 	isPlanned  bool                             // keyed knows the files
@@ -315,7 +316,7 @@ func (f *files) end() error {
 	f.order.End()
 	name := f.now.name
 	f.noteContent(f.now)
-	f.warnOfCutEnd(f.now)
+	f.checkEnd(f.now)
 	if err := f.leave(); err != nil {
 		return err
 	}
@@ -337,6 +338,7 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 	if isShort := 0 < at.Size && at.Size < 2*longestBeginning; isShort && !f.now.packed {
 		at.Opening = openingOf(f.now.file.Unobserved())
 	}
+	at.LacksBreak = at.Size > 0 && f.task.Commits && f.now.lastByteIsInLine(at.Size)
 	at.File, at.Latest = idOf(f.now.info).inode, max(f.begun[f.now.name].Latest, f.latest(f.now.name))
 	f.read[f.now.name], err = json.Marshal(at)
 	return f.read, err

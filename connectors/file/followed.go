@@ -195,6 +195,7 @@ func (f *followed) owns(key uint32) bool {
 func (f *followed) Close() error {
 	f.watcher.close()
 	f.warnOfUnfinished(0)
+	f.checkEnds()
 	for _, s := range f.files {
 		s.close()
 	}

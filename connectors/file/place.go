@@ -44,6 +44,9 @@ type place struct {
 	End  uint32 `json:"end,omitempty"`  // checksum of the bytes before the offset
 	// Opening is the result of openingOf for a file whose first and last KB overlap; 0: unknown.
 	Opening uint32 `json:"opening,omitempty"`
+
+	// LacksBreak says that a file of text that is not followed had no line break at its end.
+	LacksBreak bool `json:"lacks_break,omitempty"`
 }
 
 // source is a line.Source that can go back.
@@ -317,7 +320,7 @@ func (t *tail) resumeChecked(p place, task *gstorm.TaskContext, l line.Limits) e
 	if p, err = p.recoded(t.file, l); err != nil {
 		return fmt.Errorf("resume in %s: %w", t.name, err)
 	}
-	if err := t.checkSplitLine(p, task, l); err != nil {
+	if err := t.checkSplitLine(p, t.info.Size(), task, true); err != nil {
 		return err
 	}
 	if err := t.resume(p, l); !errors.Is(err, io.EOF) {

@@ -67,6 +67,7 @@ func (f *followed) poll(first start) error {
 	if f.limits.FinishedAfter() == 0 {
 		f.warnOfUnfinished(unfinishedPatience)
 	}
+	f.checkEnds()
 	f.shareDescriptors()
 	if f.backlog != nil && len(f.awaited) == 0 {
 		f.backlog.host.Idle(awaitedPart)
@@ -254,7 +255,9 @@ func (f *followed) check(s *followedFile) error {
 			}
 		}
 		if mayContinueLine := info.Size() > s.size && t.behind.End == s.size; mayContinueLine && f.limits.FinishedAfter() > 0 {
-			t.warnOfSplitLine(t.reached(), info.Size(), f.task, f.limits)
+			if err := t.checkSplitLine(t.reached(), info.Size(), f.task, f.table == noTable); err != nil {
+				return err
+			}
 		}
 		if isWritten := info.Size() > s.size; isWritten && !t.left.IsZero() {
 			t.left = time.Now()
@@ -377,7 +380,9 @@ func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 		return errors.Join(fmt.Errorf("resume in %s: %w", e.name, err), t.close())
 	}
 	if f.limits.FinishedAfter() > 0 {
-		t.warnOfSplitLine(at.place, t.info.Size(), f.task, limits)
+		if err := t.checkSplitLine(at.place, t.info.Size(), f.task, f.table == noTable); err != nil {
+			return errors.Join(err, t.close())
+		}
 	}
 	// A copy can end before the offset, because the original may have grown before it was truncated.
 	if err := t.resume(at.place, limits); err != nil && !errors.Is(err, io.EOF) {

@@ -142,6 +142,7 @@ type renaming struct {
 	known     map[string]bool        // the cleaned names in stored
 	logs      map[string]bool        // the names of the logs that have rotated files
 	rotated   map[string]bool        // those that may have been rotated since the spout's start
+	banners   map[string]uint32      // the first record of each log of which too little was read to tell it from its next file
 	displaced map[string]logname.Age // the file that a log has had at the last run, if it has another one now
 
 	changes map[string]json.RawMessage // to stored; nil deletes
@@ -157,7 +158,7 @@ func newRenaming(search *followed, stored map[string]json.RawMessage, state rota
 	}
 	return &renaming{
 		search: search, stored: stored, state: state, known: known, logs: map[string]bool{}, rotated: map[string]bool{}, displaced: map[string]logname.Age{},
-		changes: map[string]json.RawMessage{}, found: map[string]*entry{}, begun: map[string]bool{},
+		banners: map[string]uint32{}, changes: map[string]json.RawMessage{}, found: map[string]*entry{}, begun: map[string]bool{},
 	}
 }
 
@@ -242,6 +243,9 @@ func (r *renaming) move(s *followedFile, was followedPlace) error {
 	r.begun[e.name] = was.Offset > 0
 	isOfSameLog := logname.Uncompressed(e.name) == logname.Uncompressed(was.Name) || e.isCopyOf(was.Name) || e.logName() == was.logName()
 	keepsName := e.matched && e.name == was.Name
+	if keepsName && logname.IsLog(e.name) && was.Offset < longestBeginning {
+		r.banners[e.logName()] = e.key
+	}
 	switch {
 	case r.found[e.name] == nil, !wasFollowed && (keepsName || !isOfSameLog):
 		return nil
@@ -322,6 +326,9 @@ func (r *renaming) add(s *followedFile, first start) {
 		return
 	}
 	isOfNewLog := !r.known[e.logName()] && (logname.IsLog(e.logName()) || r.state.Rotated) // after a reset, each log is new
+	if banner, has := r.banners[e.logName()]; has && banner == e.key && e.series == "" {   // the offset has passed to the next file, which begins alike
+		r.rotated[e.logName()] = true
+	}
 	isRead := e.matched || r.rotated[e.logName()] || e.generation > 0 || isOfNewLog
 	if first.skipRotated || first.mayHaveForgotten(e) { // the last run has not stored the rotated files that it found
 		last, isDisplaced := r.displaced[e.logName()]

@@ -48,6 +48,7 @@ type tail struct {
 	damage         error       // why the rest of a compressed file can't be read; nil: it can
 	damageReported bool
 	isHeld         bool // see files.nextLine
+	hasReadOpenEnd bool // see followed.checkEnds
 
 	// These spare a followed file without a descriptor from being opened while it does not change.
 	seen   os.FileInfo // at the last check; nil: there was none

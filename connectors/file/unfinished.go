@@ -34,6 +34,7 @@ func (t *tail) nextOfGrowing() (line.Line, error) {
 			return line.Line{}, err
 		}
 		if time.Since(info.ModTime()) >= t.limits.FinishedAfter() {
+			t.hasReadOpenEnd = true
 			return t.last()
 		}
 	}
@@ -79,28 +80,66 @@ func (f *files) isBeingWritten(t *tail) bool {
 	return line.EndsWithinJSON(t.Cutter) || !isKnown && f.lacksUsualBreak(t)
 }
 
-const (
-	// fewestNeighbours is how many files have to end with a line break before that is usual.
-	fewestNeighbours = 2
-	// mostNeighbours is how many files on each side of one, in the order of names, are looked at for that.
-	mostNeighbours = 32
-)
+// mostNeighbours is how many other files show how a source's files usually end, at most.
+const mostNeighbours = 64
+
+// endsWithinCell is openfile.EndsWithinCell for an open file.
+func (t *tail) endsWithinCell() bool {
+	return !t.packed && !t.limits.IsJSON() && t.info.Mode().IsRegular() && openfile.EndsWithinCell(t.name)
+}
+
+// lastByteIsInLine reports whether a file of text with some size ends without a line break.
+func (t *tail) lastByteIsInLine(size int64) bool {
+	if t.packed || t.limits.IsJSON() {
+		return false
+	}
+	last := make([]byte, 1)
+	_, err := t.file.Unobserved().ReadAt(last, size-1)
+	return err == nil && last[0] != '\n'
+}
+
+// endings counts how the other files of a source end.
+type endings struct{ whole, withinCell int }
+
+func (e *endings) add(isWithinCell bool) {
+	if isWithinCell {
+		e.withinCell++
+	} else {
+		e.whole++
+	}
+}
+
+// addFiles counts the last of some files, except for one.
+func (e *endings) addFiles(names []string, except string) {
+	for _, name := range names[max(0, len(names)-mostNeighbours):] {
+		if name != except && isRegular(name) {
+			e.add(openfile.EndsWithinCell(name))
+		}
+	}
+}
+
+// isBreakUsual reports whether the files end with a line break. One of them may have broken off too.
+func (e *endings) isBreakUsual() bool { return e.whole > e.withinCell && e.withinCell < 2 }
 
 // lacksUsualBreak reports whether a file ends within a cell, although its writer is known to end with a line break: it did so at the last
 // run, or the other files do.
 func (f *files) lacksUsualBreak(t *tail) bool {
-	if t.packed || f.isTable || !t.info.Mode().IsRegular() || !openfile.EndsWithinCell(t.name) {
+	if f.isTable || !t.endsWithinCell() {
 		return false
 	}
 	if before := f.begun[t.name]; before.Size > 0 {
-		last := make([]byte, 1)
-		_, err := t.file.Unobserved().ReadAt(last, before.Size-1)
-		return err == nil && last[0] == '\n'
+		return !before.LacksBreak
 	}
-	i, _ := slices.BinarySearch(f.all, t.name)
-	near := f.all[max(0, i-mostNeighbours):min(len(f.all), i+mostNeighbours)]
-	endsAlike := func(other string) bool { return other != t.name && isRegular(other) && openfile.EndsWithinCell(other) }
-	return len(near) > fewestNeighbours && !slices.ContainsFunc(near, endsAlike)
+	if f.endings == nil {
+		f.endings = &endings{}
+		f.endings.addFiles(f.all, t.name)
+		for name, at := range f.begun {
+			if _, isListed := slices.BinarySearch(f.all, name); !isListed && at.Size > 0 { // it was archived
+				f.endings.add(at.LacksBreak)
+			}
+		}
+	}
+	return f.endings.isBreakUsual()
 }
 
 func isRegular(name string) bool {
@@ -108,13 +147,36 @@ func isRegular(name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// warnOfCutEnd names a file whose last line this run has read, although it is probably only the beginning of that line.
-func (f *files) warnOfCutEnd(t *tail) {
+// checkEnd names a file whose last line this run has read, although it is probably only the beginning of that line.
+func (f *files) checkEnd(t *tail) {
 	hasReadLastLine := !t.isHeld && t.until == 0 && t.behind.End > f.begun[t.name].Offset
-	if hasReadLastLine && f.task.Commits && !f.limits.IsJSON() && f.lacksUsualBreak(t) {
-		f.task.Logger.Warn("a file lacks the usual line break at its end, as after an interrupted upload, so its last row may be cut short and later ones missing: "+
-			"if so, upload it again under the same name, and the next run names the repair", slog.String("file", t.name), slog.Int64("line", t.reached().Line))
+	if hasReadLastLine && f.task.Commits && f.lacksUsualBreak(t) {
+		t.warnOfCutEnd(f.task)
 	}
+}
+
+// checkEnds is files.checkEnd for the last lines that were read because of the option finished_after.
+func (f *followed) checkEnds() {
+	var others *endings
+	for _, s := range f.files {
+		t := s.tail
+		if t == nil || !t.hasReadOpenEnd {
+			continue
+		}
+		if t.hasReadOpenEnd = false; others == nil {
+			others = &endings{}
+			others.addFiles(f.listing.names(), t.name)
+		}
+		if f.table == noTable && others.isBreakUsual() && t.endsWithinCell() {
+			t.warnOfCutEnd(f.task)
+		}
+	}
+}
+
+func (t *tail) warnOfCutEnd(task *gstorm.TaskContext) {
+	task.Logger.Warn("a file lacks the usual line break at its end, as after an interrupted upload, so its last row may be cut short and later ones missing: "+
+		"if so, upload it again under the same name, and gstorm names the repair. To prevent that, have uploads renamed when they are complete",
+		slog.String("file", t.name), slog.Int64("line", t.reached().Line))
 }
 
 // isUnfinished reports whether the file ended within a record at the last look. t may be nil.
@@ -196,7 +258,7 @@ func (f *followed) warnOfUnfinished(patience time.Duration) {
 }
 
 // isLineSplit reports whether a file has grown within the last line that was read of it, so that only a part of this line was emitted.
-func (t *tail) isLineSplit(p place, size int64, l line.Limits) bool {
+func (t *tail) isLineSplit(p place, size int64) bool {
 	around := make([]byte, 2)
 	if p.Offset == 0 || size <= p.Offset || t.packed {
 		return false
@@ -204,28 +266,26 @@ func (t *tail) isLineSplit(p place, size int64, l line.Limits) bool {
 	if _, err := t.file.ReadAt(around, p.Offset-1); err != nil { // reading the file reports that
 		return false
 	}
-	wasWhole := strings.ContainsAny(string(around), "\r\n") || l.IsJSON() // a part of a JSON value is invalid
-	return !wasWhole && t.plain(l)
+	wasWhole := strings.ContainsAny(string(around), "\r\n") || t.limits.IsJSON() // a part of a JSON value is invalid
+	return !wasWhole && t.plain(t.limits)
 }
 
-// checkSplitLine returns a *history.ChangedError for an upload with such a line. A log only gets a warning, because it could happen at each run.
-func (t *tail) checkSplitLine(p place, task *gstorm.TaskContext, l line.Limits) error {
-	if isUpload := !logname.IsLog(logname.Unrotated(t.name)); isUpload && !acceptsLoss(task) && t.isLineSplit(p, t.info.Size(), l) {
-		return history.Changed(fmt.Errorf("line %d of %s was read before its writer had finished it, so its row is wrong. "+
-			"Have uploads renamed when they are complete, and set the option follow for files that grow. --accept-loss keeps that row, and continues within the line", p.Line, t.name))
+// checkSplitLine returns a *history.ChangedError for an upload of events with such a line, in a run with checkpoints. Other files get a warning:
+// for a log, it could happen at each run.
+func (t *tail) checkSplitLine(p place, size int64, task *gstorm.TaskContext, hasEvents bool) error {
+	if !t.isLineSplit(p, size) {
+		return nil
 	}
-	t.warnOfSplitLine(p, t.info.Size(), task, l)
-	return nil
-}
-
-// warnOfSplitLine warns if isLineSplit.
-func (t *tail) warnOfSplitLine(p place, size int64, task *gstorm.TaskContext, l line.Limits) {
-	prevention := "For files that grow, set the option follow, which also works with --catch-up"
+	prevention := "Have uploads renamed when they are complete, and set the option follow for files that grow"
 	if t.content != nil {
 		prevention = "Have uploads renamed when they are complete, or raise the option finished_after"
 	}
-	if t.isLineSplit(p, size, l) {
-		task.Logger.Warn("a line was read before its writer had finished it, so its row may be wrong: to correct that, reset this spout and rebuild its readers, as the manual says of files that were edited. "+prevention,
-			slog.String("file", t.name), slog.Int64("line", p.Line))
+	isUpload := hasEvents && !logname.IsLog(logname.Unrotated(t.name))
+	if isUpload && task.Commits && !acceptsLoss(task) {
+		return history.Changed(fmt.Errorf("line %d of %s was read before its writer had finished it, so its row is wrong. %s. "+
+			"--accept-loss keeps that row, and continues within the line", p.Line, t.name, prevention))
 	}
+	task.Logger.Warn("a line was read before its writer had finished it, so its row may be wrong: to correct that, reset this spout and rebuild its readers, as the manual says of files that were edited. "+prevention,
+		slog.String("file", t.name), slog.Int64("line", p.Line))
+	return nil
 }

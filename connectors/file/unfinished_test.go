@@ -99,12 +99,14 @@ func TestHalfAJSONLineOfAnUnknownWriterIsLeftToTheNextRun(t *testing.T) {
 	}
 }
 
-func TestALineAfterNULBytesNamesItsCause(t *testing.T) {
+func TestAnObjectAfterNULBytesIsReadAndOtherTextNamesThem(t *testing.T) {
 	for _, hole := range []int{100, 2 << 20} {
-		path := write(t, t.TempDir(), "app.log", strings.Repeat("\x00", hole)+"{}\n")
-		_, err := stored{}.run(t, build(t, gstorm.SpoutKind, "json_lines", map[string]any{"path": path, "on_error": "fail"}).NewSpout(), -1, 0, 1)
-		if !strings.Contains(fmt.Sprint(err), ">>") {
-			t.Errorf("after %d bytes, the error is %.300v", hole, err)
+		for text, want := range map[string]int{`{"id":1}`: 2, "id": 0, "": 0} {
+			path := write(t, t.TempDir(), "app.log", strings.Repeat(strings.Repeat("\x00", hole)+text+"\n", 2))
+			rows, err := stored{}.run(t, build(t, gstorm.SpoutKind, "json_lines", map[string]any{"path": path, "on_error": "fail"}).NewSpout(), -1, 0, 1)
+			if isNamed := strings.Contains(fmt.Sprint(err), ">>"); len(rows) != want || isNamed != (want == 0) {
+				t.Errorf("%q after %d bytes gives %d rows, and the error %.300v", text, hole, len(rows), err)
+			}
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TableOptions() []catalog.Option {
 
 // CSVDetails is the documentation that all components that read CSV share.
 const CSVDetails = "The names of columns are compared without regard to case, spaces, `_` and `-`. With `fields`, the header can be below titles, and the columns can be in any order. " +
-	"Empty rows, empty columns at the end and repeated headers are skipped, and so is a row such as `Total` that has the sum of a column of `numbers`, or of one that is declared as a number. That sum may be rounded, and after a malformed row it may be higher. A row with fewer or more cells than the header is an error. Cells in quotes can have line breaks."
+	"Empty rows, empty columns at the end and repeated headers are skipped, and so is a row such as `Total` that has the sum of a column of `numbers`, or of one that is declared as a number. Such a row needs no label if it has only numbers, and its first cell and another one are empty. That sum may be rounded, and after a malformed row it may be higher. A row with fewer or more cells than the header is an error. Cells in quotes can have line breaks."
 
 // CSVStreams returns the streams of all spouts that read CSV.
 func CSVStreams() []catalog.Stream {

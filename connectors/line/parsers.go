@@ -175,7 +175,7 @@ func (p *cellParser) isData(row []string) bool {
 	}
 	for _, cell := range row {
 		if cell != "" {
-			return !isTotalLabel(cell)
+			return !isTotalLabel(cell) && !isBare(row)
 		}
 	}
 	return false

@@ -69,12 +69,15 @@ func nested(v any, depth int) int {
 
 var noNumber = regexp.MustCompile(`^(?i:nan|inf|infinity)\b`)
 
-// holeHint returns advice if a line begins with the hole that a writer leaves when its file is truncated; otherwise "".
+// shortestHole is the least number of NUL bytes that are a hole in a file. The header of a schema registry's message has at most five.
+const shortestHole = 8
+
+// holeHint returns advice if a line begins with a hole; otherwise "".
 func holeHint(text string) string {
-	if !strings.HasPrefix(text, "\x00\x00\x00\x00\x00\x00\x00\x00") { // the header of a schema registry's message has at most five
+	if len(text)-len(strings.TrimLeft(text, "\x00")) < shortestHole {
 		return ""
 	}
-	return "; it begins with NUL bytes, as when a log is rotated by copytruncate and its writer does not append: write it with >> instead of >"
+	return "; it begins with NUL bytes, as after a power cut, or when a log is rotated by copytruncate and its writer does not append: then write it with >> instead of >"
 }
 
 // hint returns advice about NUL bytes, and about numbers that many programs write, but JSON does not have.

@@ -174,6 +174,10 @@ func (r *records) skip() error {
 				return nil
 			}
 			size = len(byteOrderMark)
+		case c == 0:
+			if size, err = r.hole(); size == 0 {
+				return err
+			}
 		case r.lists > 0 && c == ',':
 		case r.lists > 0 && c == ']':
 			r.lists--
@@ -186,6 +190,28 @@ func (r *records) skip() error {
 			return nil
 		}
 		r.drop(size)
+	}
+}
+
+// hole returns the number of NUL bytes at the beginning of the text if an object follows them, and otherwise 0. A power cut leaves them in a log,
+// and so does copytruncate if the writer does not append.
+func (r *records) hole() (size int, _ error) {
+	for ; ; size++ {
+		if size == r.buffer+shortestHole {
+			r.drop(r.buffer)
+			size = shortestHole
+		}
+		c, err := r.at(size)
+		switch {
+		case r.ended(err):
+			return 0, nil
+		case err != nil:
+			return 0, err
+		case c == '{' && size >= shortestHole:
+			return size, nil
+		case c != 0:
+			return 0, nil
+		}
 	}
 }
 

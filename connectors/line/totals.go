@@ -43,10 +43,13 @@ func (t *totals) count(width int) []float64 {
 }
 
 // match reports whether a row begins with a label of totals, and has the sum of the rows above it in a column of numbers. One of the two is
-// not enough: Total can be the name of a company.
+// not enough: Total can be the name of a company. A row that lacks a label has to be bare, and to have the very sum.
 func (t *totals) match(row []string, wanted []column) bool {
 	first := slices.IndexFunc(row, func(cell string) bool { return cell != "" })
-	if t.rows < 2 || first < 0 || !isTotalLabel(row[first]) {
+	if t.rows < 2 || first < 0 {
+		return false
+	}
+	if hasLabel := isTotalLabel(row[first]); !hasLabel && (t.incomplete || !isBare(row)) {
 		return false
 	}
 	for i, c := range wanted {
@@ -63,6 +66,23 @@ func (t *totals) match(row []string, wanted []column) bool {
 		}
 	}
 	return false
+}
+
+// isBare reports whether a row has only numbers, and lacks its first cell and another one, as the sums that a spreadsheet adds below columns do.
+func isBare(row []string) bool {
+	if row[0] != "" {
+		return false
+	}
+	empty := 0
+	for _, cell := range row {
+		if strings.ContainsFunc(cell, unicode.IsLetter) {
+			return false
+		}
+		if cell == "" {
+			empty++
+		}
+	}
+	return empty >= 2
 }
 
 // isSum reports whether a number can be the total of the rows so far, of which those that could be read have a sum.
@@ -90,6 +110,9 @@ func isTotalLabel(cell string) bool {
 func (l Limits) MayBeTotal(text string) bool {
 	if l.table == nil {
 		return false
+	}
+	if mayBeBare := strings.IndexAny(text, "\t,;|") == 0 && !strings.ContainsFunc(text, unicode.IsLetter); mayBeBare {
+		return true
 	}
 	text = strings.TrimLeft(text, "\" \t,;|")
 	if end := strings.IndexFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && r != ' ' }); end >= 0 {

@@ -50,14 +50,7 @@ func hasScratchBelow(prefix, name string) bool {
 
 // isData is the filter of the objects that the spout reads. An empty object may be a placeholder, so it is new when it gets content.
 func (b *bucket) isData(name string, size int64) bool {
-	return size > 0 && b.isCandidate(name) && !hasScratchBelow(b.values.Text("prefix"), name) && !isTemporary(name)
-}
-
-// isTemporary reports whether an uploader will rename an object, as it does with day.json.tmp. A prefix can't leave these out, as a pattern can.
-func isTemporary(name string) bool {
-	ending := path.Ext(name)
-	hasOwnEnding := path.Ext(strings.TrimSuffix(name, ending)) != ""
-	return fileglob.IsUnfinished(name) || (ending == ".tmp" || ending == ".part") && hasOwnEnding
+	return size > 0 && b.isCandidate(name) && !hasScratchBelow(b.values.Text("prefix"), name) && !fileglob.IsUnfinished(name)
 }
 
 // isCandidate reports whether a name is neither a directory, nor gstorm's own, nor hidden among Parquet.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -30,6 +31,7 @@ type difference struct {
 	matched     int             // keys that both the load and the digests have
 	updates     int             // those of them whose rows differ
 	badWords    map[string]bool // see addBad
+	hasBadBytes bool            // an invalid record is in another encoding
 	lastDiffers bool            // the last record is new or changed
 	exports     exportCheck
 	swept       string // the last key that was looked at or taken
@@ -49,7 +51,7 @@ func (c *difference) reset() {
 		t.Discard()
 	}
 	c.rows, c.matched, c.updates, c.swept, c.badWords = 0, 0, 0, "", nil
-	c.lastDiffers, c.exports = false, exportCheck{}
+	c.lastDiffers, c.hasBadBytes, c.exports = false, false, exportCheck{}
 }
 
 func numberKey(n int64) string { return string(binary.BigEndian.AppendUint64(nil, uint64(n))) }
@@ -96,6 +98,7 @@ func wordsOf(text string) []string {
 // addBad takes an invalid record of the load. Its key is unknown, but is among its words.
 func (c *difference) addBad(text string) {
 	putInt(c.seenBad, badKey(text), 0)
+	c.hasBadBytes = c.hasBadBytes || strings.ContainsRune(text, utf8.RuneError) // also for an invalid byte
 	if c.badWords == nil {
 		c.badWords = map[string]bool{}
 	}
@@ -111,7 +114,10 @@ func (c *difference) keepDoubtful() {
 	if c.badWords == nil || c.deletes() == 0 {
 		return
 	}
-	isOtherWord := func(word string) bool { return !c.badWords[word] }
+	isOtherWord := func(word string) bool {
+		mayBeGarbled := c.hasBadBytes && utf8.RuneCountInString(word) < len(word)
+		return !c.badWords[word] && !mayBeGarbled
+	}
 	c.digests.rows.Entries("", "", func(e *keyed.Entry) bool {
 		key, _ := unpack(e.Key) // the sweep reports a damaged one
 		words := wordsOf(fmt.Sprintln(key...))

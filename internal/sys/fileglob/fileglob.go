@@ -12,14 +12,19 @@ import (
 func Glob(pattern string) ([]string, error) {
 	names, err := filepath.Glob(pattern)
 	isLeftOut := func(name string) bool {
-		return isHidden(name) && !isHidden(pattern) || IsUnfinished(name) && !IsUnfinished(pattern)
+		return isHidden(name) && !isHidden(pattern) || IsUnfinished(name) && filepath.Ext(name) != filepath.Ext(pattern)
 	}
 	return slices.DeleteFunc(names, isLeftOut), err
 }
 
-// IsUnfinished reports whether a name has an ending that only programs for transfers give an unfinished file.
+// IsUnfinished reports whether a name has an ending that only programs for transfers give an unfinished file, as in day.csv.tmp.
 func IsUnfinished(path string) bool {
-	return slices.Contains([]string{".filepart", ".partial", ".crdownload", "._COPYING_"}, filepath.Ext(path))
+	ending := filepath.Ext(path)
+	if ending == ".tmp" || ending == ".part" {
+		hasOwnEnding := filepath.Ext(strings.TrimSuffix(path, ending)) != ""
+		return hasOwnEnding
+	}
+	return slices.Contains([]string{".filepart", ".partial", ".crdownload", "._COPYING_"}, ending)
 }
 
 func isHidden(path string) bool { return strings.HasPrefix(filepath.Base(path), ".") }
