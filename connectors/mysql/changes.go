@@ -47,8 +47,9 @@ type changes struct {
 
 	acceptsGaps bool // until it is loaded, see capture.Policy.Skips
 
-	opened      bool     // the offset to resume from is known
-	marked      bool     // Receive has said where it begins
+	opened      bool // the offset to resume from is known
+	marked      bool // Receive has said where it begins
+	transition  capture.Transition
 	widensTable bool     // see capture.Scope.WidensTable; it concerns the migrations before loadedAt
 	loaded      bool     // it has said that it has passed loadedAt
 	loadedAt    position // the end of the binlog on connecting
@@ -253,6 +254,9 @@ func (c *changes) send(at offset, what change) {
 	if m.Values == nil {
 		m.Data = what.row.json(c.values.Bool(convert.TagOption))
 	}
+	if at.Source != nil {
+		c.transition.Take(c.values, at.Source.Reloads.Lacked(what.operation, what.copied), &m)
+	}
 	c.messages = append(c.messages, m)
 }
 
@@ -317,6 +321,7 @@ func (c *changes) disconnect() {
 
 // Close implements broker.Client.
 func (c *changes) Close() error {
+	c.transition.End(c.task)
 	if c.disconnect(); c.group != nil {
 		c.group.db.quit()
 	}

@@ -18,14 +18,15 @@ import (
 
 // published is a table as the server has described it for the changes that follow.
 type published struct {
-	oid     uint32
-	name    string
-	columns []column
-	partial bool      // its last truncate has left rows in other partitions of root
-	root    *relation // of the option tables, which is this table or has it as a partition; nil: none
-	tracked *source   // in which its partition is known to have rows
-	checked bool      // by checkSent
-	stray   bool      // it is in the spout's publication, but no part of a captured table, and that was not logged yet
+	oid      uint32
+	name     string
+	columns  []column
+	defaults record    // see laterDefaults
+	partial  bool      // its last truncate has left rows in other partitions of root
+	root     *relation // of the option tables, which is this table or has it as a partition; nil: none
+	tracked  *source   // in which its partition is known to have rows
+	checked  bool      // by checkSent
+	stray    bool      // it is in the spout's publication, but no part of a captured table, and that was not logged yet
 
 	unidentified string // see checkDeclaredKey; "": there is none
 	hasOldRows   bool   // the server sends them whole
@@ -72,7 +73,27 @@ func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p
 	}
 	c.checkDeclaredKey(p, identity)
 	p.hasOldRows = m.ReplicaIdentity == identityFull
-	return p, nil
+	p.defaults, err = c.laterDefaults(ctx, p)
+	return p, err
+}
+
+// laterDefaults returns the fields of a query's table that were added after the changes of p, with the constant that all rows got then.
+// The catalog has it as an array of one element, until the table is rewritten.
+func (c *changes) laterDefaults(ctx context.Context, p *published) (r record, _ error) {
+	lacked := c.source.Reloads.Lacked(broker.Update, false)
+	for _, own := range p.root.columns {
+		if !slices.Contains(lacked, own.name) || slices.Contains(namesOf(p.columns), own.name) {
+			continue
+		}
+		row, err := one(ctx, c.db, "SELECT (attmissingval::text::text[])[1] FROM pg_attribute WHERE attrelid = $1 AND attname = $2 AND atthasmissing", fmt.Sprint(p.oid), own.name)
+		if err != nil {
+			return r, err
+		}
+		if row != nil {
+			r.columns, r.values = append(r.columns, own), append(r.values, row[0])
+		}
+	}
+	return r, nil
 }
 
 // fieldFor returns the name under which a column of a Relation message is emitted. If the option fields has the name that the column got

@@ -86,6 +86,7 @@ func (p *published) record(row, old *pglogrepl.TupleData) (r record) {
 			r.columns, r.values = append(r.columns, p.columns[i]), append(r.values, append([]byte{}, sent.Data...))
 		}
 	}
+	r.columns, r.values = append(r.columns, p.defaults.columns...), append(r.values, p.defaults.values...)
 	return r
 }
 
@@ -225,6 +226,9 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 	}
 	if capture.HasNoRow(operation) && c.values.Has("fields") { // the decoder would warn of an object without the fields
 		m.Values = make([]any, len(c.values.Texts("fields")))
+	}
+	if c.replay == nil {
+		c.transition.Take(c.values, c.source.Reloads.Lacked(operation, at.copied), &m)
 	}
 	c.sent = at
 	c.progress.receive(at, false)

@@ -125,7 +125,7 @@ func (c *changes) startReload(next *source, table *relation, v verdict) {
 	if onlyRelabels {
 		c.task.Logger.Warn("changes from before this load can have the enum's former value, so a condition after the step changes has to accept both values", slog.String("table", table.listed))
 	}
-	next.Reloads = next.Reloads.Start(table.name, v.remedy == sweep, hasNoRowsYet || onlyRelabels || c.source.Scope.WidensTable(c.values))
+	next.Reloads = next.Reloads.Start(table.name, v.remedy == sweep, hasNoRowsYet || onlyRelabels)
 	c.sent.segments = &segments{slices.DeleteFunc(slices.Clone(c.sent.segments.all()), func(s segment) bool { return s.Table == table.name })}
 }
 
@@ -150,6 +150,7 @@ func (c *changes) advanceReloads(ctx context.Context) (messages []broker.Message
 	unread := c.unread()
 	if step, isDue := c.source.Reloads.Next(c.tableNames(), len(unread) == 0); isDue {
 		step.Log(c.task)
+		c.transition.End(c.task)
 		return []broker.Message{c.stepMessage(step)}, true, nil
 	}
 	isCovered := c.snapshot != nil && !slices.ContainsFunc(unread, func(table *relation) bool { return !slices.Contains(c.snapshot.tables, table) })

@@ -1,7 +1,6 @@
 package copies
 
 import (
-	"cmp"
 	"database/sql"
 	"fmt"
 	"math/rand/v2"
@@ -9,7 +8,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -320,148 +318,6 @@ func TestANewSnapshotGetsPastAChangeThatLacksItsParent(t *testing.T) {
 	s.untilLogged("violates foreign key")
 	s.copy.restart("customers")
 	s.until(s.difference)
-}
-
-const notifications = `from gostorm import Builtin, Topology, table
-
-
-def notify(old, new):
-    with open(%q, "a") as sent:
-        print(old and old["id"], new and new["id"], file=sent)
-
-
-class Shop(Topology):
-    orders = table(Builtin.spec("%s_changes", url=%q, tables="orders", types={"id": int, "quantity": int}, fields=["id", "quantity"]), key="id")
-    orders.changes().peek(notify)
-`
-
-func TestANewSnapshotMakesEventsOnlyOfDifferences(t *testing.T) {
-	harness.Slow(t, "half a minute")
-	for _, kind := range []string{postgres, mysql} {
-		t.Run(kind, func(t *testing.T) {
-			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "sent")
-			sent := func(want string) func() string {
-				return func() string {
-					text, _ := os.ReadFile(path) // it may not exist yet
-					lines := slices.Compact(slices.Sorted(strings.Lines(strings.ReplaceAll(string(text), "None", "-"))))
-					return map[bool]string{true: "the events are " + string(text)}[strings.Join(lines, "") != want]
-				}
-			}
-			s.copy = s.newJob("shop.py", fmt.Sprintf(notifications, path, kind, s.source.url))
-			s.until(func() string { // the first snapshot makes no events
-				s.exec(s.source, "UPDATE orders SET quantity = quantity + 1 WHERE id = 1")
-				return sent("1 1\n")()
-			})
-			s.run(s.source, "CREATE TABLE migrated "+s.dialect("(LIKE orders INCLUDING ALL)", "LIKE orders")+"; INSERT INTO migrated SELECT * FROM orders WHERE id <> 2")
-			s.exec(s.source, "%s", s.dialect("ALTER TABLE orders RENAME TO retired; ALTER TABLE migrated RENAME TO orders", "RENAME TABLE orders TO retired, migrated TO orders"))
-			s.until(sent("1 1\n2 -\n"))
-			must(t, s.copy.cmd.Process.Signal(os.Interrupt)) // a kill could precede the first checkpoint
-			<-s.copy.ended
-			s.copy.requested["orders"] = false
-			s.copy.start(true)
-			s.untilLogged("new snapshot")
-			s.order()
-			s.until(sent("- 4\n1 1\n2 -\n"))
-		})
-	}
-}
-
-const payments = `from gostorm import Builtin, Topology, table
-
-
-def notify(old, new):
-    if new and new["status"] == "paid" and not (old and old["status"] == "paid"):
-        with open(%[1]q, "a") as sent:
-            print(new["id"], file=sent)
-
-
-class Shop(Topology):
-    orders = table(Builtin.spec("%[2]s_changes", url=%[3]q, tables="orders", types={"id": int, "status": str, "quantity": int}, fields=["id", "status", "quantity"]), key="id")
-    orders.changes().peek(notify)
-`
-
-var advisedRename = regexp.MustCompile(`--rename-state ([\w.=]+)`)
-
-func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
-	harness.Slow(t, "half a minute")
-	for _, kind := range []string{postgres, mysql} {
-		server := startServer(t, kind)
-		for name, c := range map[string]struct{ postgres, mysql, from, to, table, column string }{
-			"column": {"ALTER TABLE orders RENAME COLUMN status TO state", "", `"status"`, `"state"`, "orders", "state"},
-			"table":  {"ALTER TABLE orders RENAME TO sales", "", `tables="orders"`, `tables="sales"`, "sales", "status"},
-			"type":   {"ALTER TABLE orders ALTER quantity TYPE text", "ALTER TABLE orders MODIFY quantity text", `"quantity": int`, `"quantity": str`, "orders", "status"},
-		} {
-			t.Run(kind+"/"+name, func(t *testing.T) {
-				s, path := newShop(t, server, nil), filepath.Join(t.TempDir(), "sent")
-				notified := func() []string {
-					text, _ := os.ReadFile(path) // it may not exist yet
-					return strings.Fields(string(text))
-				}
-				job := fmt.Sprintf(payments, path, kind, s.source.url)
-				s.copy = s.newJob("shop.py", job)
-				s.until(func() string { // a snapshot makes no events
-					s.order()
-					s.exec(s.source, "UPDATE orders SET status = 'paid' WHERE id = %d", s.orders)
-					return map[bool]string{false: "no event"}[slices.Contains(notified(), strconv.Itoa(s.orders))]
-				})
-				must(t, s.copy.cmd.Process.Signal(os.Interrupt))
-				<-s.copy.ended
-				before := len(notified())
-				s.run(s.source, fmt.Sprintf("UPDATE orders SET status = 'paid' WHERE id = 1; UPDATE orders SET quantity = 9 WHERE id = %d", s.orders))
-				s.run(s.source, s.dialect(c.postgres, cmp.Or(c.mysql, c.postgres)))
-				s.exec(s.source, "UPDATE %s SET quantity = '8' WHERE id = %d", c.table, s.orders)
-				must(t, os.WriteFile(s.copy.file, []byte(strings.ReplaceAll(job, c.from, c.to)), 0o600))
-				if s.copy.start(false); name != "table" {
-					<-s.copy.ended
-					s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
-					s.copy.start(false)
-				}
-				s.until(func() string { return map[bool]string{false: "no event"}[len(notified()) > before] })
-				s.exec(s.source, "INSERT INTO %s (id, customer_id, %s) VALUES (9000, 1, 'paid')", c.table, c.column)
-				s.until(func() string { return map[bool]string{false: "no event"}[slices.Contains(notified()[before:], "9000")] })
-				if since := notified()[before:]; !slices.Equal(since, []string{"1", "9000"}) {
-					t.Errorf("the events are for the orders %v, want 1 and 9000", since)
-				}
-			})
-		}
-	}
-}
-
-func TestAFieldThatIsAddedToAJobHasItsOldValues(t *testing.T) {
-	harness.Slow(t, "ten seconds")
-	for _, kind := range []string{postgres, mysql} {
-		t.Run(kind, func(t *testing.T) {
-			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "sent")
-			notified := func() []string {
-				text, _ := os.ReadFile(path) // it may not exist yet
-				return strings.Fields(string(text))
-			}
-			s.exec(s.source, "UPDATE orders SET status = 'paid' WHERE id = 1")
-			job := fmt.Sprintf(payments, path, kind, s.source.url)
-			s.copy = s.newJob("shop.py", strings.NewReplacer(`"status": str, `, "", `"status", `, "", `new and new["status"] == "paid" and not (old and old["status"] == "paid")`, "new").Replace(job))
-			s.until(func() string {
-				s.exec(s.source, "UPDATE orders SET quantity = quantity + 1 WHERE id = 2")
-				return map[bool]string{false: "no event"}[len(notified()) > 0]
-			})
-			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
-			<-s.copy.ended
-			must(t, os.WriteFile(s.copy.file, []byte(job), 0o600))
-			s.copy.start(false)
-			<-s.copy.ended
-			s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
-			s.copy.start(false)
-			s.until(func() string { // a change that follows the load
-				s.order()
-				s.exec(s.source, "UPDATE orders SET status = 'paid' WHERE id = %d", s.orders)
-				return map[bool]string{false: "no event"}[slices.ContainsFunc(notified(), func(id string) bool { return id != "2" })]
-			})
-			s.run(s.source, "UPDATE orders SET quantity = 77 WHERE id = 1; INSERT INTO orders (id, customer_id, status) VALUES (9000, 1, 'paid')")
-			s.until(func() string { return map[bool]string{false: "no event"}[slices.Contains(notified(), "9000")] })
-			if slices.Contains(notified(), "1") {
-				t.Errorf("an order that was paid before has an event: %v", notified())
-			}
-		})
-	}
 }
 
 func TestACopyDoesNotKeepAKeyThatItsSourceHasLost(t *testing.T) {

@@ -63,6 +63,8 @@ type Reload struct {
 	ID    string `json:"id,omitempty"`    // of its mark and sweep; "": it is a refresh
 	Begun bool   `json:"begun,omitempty"` // rowkind.MarkRows was emitted
 	First bool   `json:"first,omitempty"` // the consumers have never had all of its rows and columns, so its rows are no events
+	// Lacked has the fields that they lack until then; see Transition.
+	Lacked []string `json:"lacked,omitempty"`
 }
 
 func (r Reload) awaitsMark() bool { return r.ID != "" && !r.Begun }
@@ -105,12 +107,32 @@ func (r Reloads) Start(table string, sweeps, isFirst bool) Reloads {
 	next := Reload{Table: table, First: isFirst}
 	unfinished, has := r.of(table)
 	if has {
-		next.First = unfinished.First
+		next.First, next.Lacked = unfinished.First, unfinished.Lacked
 	}
 	if sweeps || unfinished.ID != "" {
 		next.ID = rand.Text()
 	}
 	return append(r.Without(table), next)
+}
+
+// Lacking returns the reloads with more fields in each Reload.Lacked. Their rows are no events then.
+func (r Reloads) Lacking(fields []string) Reloads {
+	if len(fields) == 0 {
+		return r
+	}
+	next := slices.Clone(r)
+	for i := range next {
+		next[i].First, next[i].Lacked = true, slices.Concat(next[i].Lacked, without(fields, next[i].Lacked))
+	}
+	return next
+}
+
+// Lacked returns Reload.Lacked for a tuple with some operation; nil: it is no change of a row, or nothing is lacked. A spout that feeds a query has one table.
+func (r Reloads) Lacked(operation string, isOfSnapshot bool) []string {
+	if len(r) == 0 || isOfSnapshot || HasNoRow(operation) {
+		return nil
+	}
+	return r[0].Lacked
 }
 
 // Without returns the reloads of the other tables.

@@ -46,10 +46,22 @@ func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []str
 	return next
 }
 
-// WidensTable reports whether a spout with some options feeds a table of a query, and has new fields or other types. That table has null for them,
-// so the rows of a refresh would differ from it although nothing has happened.
-func (s Scope) WidensTable(v catalog.Values) bool {
-	return (s.widens(v) || s.retypes(v)) && FeedsTable(v)
+// WidensTable reports whether LackedFields has any.
+func (s Scope) WidensTable(v catalog.Values) bool { return len(s.LackedFields(v)) > 0 }
+
+// LackedFields returns the fields that are new or have other types, if a spout with some options feeds a table of a query. That table has null
+// for them, so the rows of a refresh would differ from it although nothing has happened.
+func (s Scope) LackedFields(v catalog.Values) []string {
+	if !FeedsTable(v) {
+		return nil
+	}
+	types := typed.InOption(v[gstorm.TypesOption])
+	return slices.DeleteFunc(slices.Clone(v.Texts("fields")), func(field string) bool {
+		was, hadType := s.Types[field]
+		now, hasType := types[field]
+		isNew := len(s.Fields) > 0 && !slices.Contains(s.Fields, field)
+		return !isNew && (!hadType || !hasType || was == now)
+	})
 }
 
 // NewFields is the cause of the refresh by which the table of a query gets the values of such fields.
@@ -64,15 +76,6 @@ func (s Scope) Succeeds(v catalog.Values, p Policy) bool {
 func (s Scope) replacesTable(v catalog.Values) bool {
 	tables := v.Texts("tables")
 	return len(s.Tables) == 1 && len(tables) == 1 && s.Tables[0] != tables[0]
-}
-
-func (s Scope) retypes(v catalog.Values) bool {
-	for field, now := range typed.InOption(v[gstorm.TypesOption]) {
-		if was, isKnown := s.Types[field]; isKnown && was != now {
-			return true
-		}
-	}
-	return false
 }
 
 func (s Scope) widens(v catalog.Values) bool {

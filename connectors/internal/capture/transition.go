@@ -1,0 +1,83 @@
+package capture
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/model/typed"
+)
+
+// A job that starts with new fields, or with other types, first gets the changes that it has not read, and then a refresh. Until that, its table
+// has null for these fields, and the changes from before a conversion have the former values. Nothing tells what the conversion made of them.
+
+// mostNamedRows is how many keys the warning of a Transition has.
+const mostNamedRows = 50
+
+// Transition has the changes that precede such a refresh. The zero value has none.
+type Transition struct {
+	fields  []string
+	changes int
+	keys    []string
+}
+
+// Take notes a change of a table if its consumers lack any fields. In those fields it replaces the values that do not have their present types
+// by null. Otherwise the whole change would be refused, although its event may not depend on them.
+func (t *Transition) Take(v catalog.Values, lacked []string, m *broker.Message) {
+	if len(lacked) > 0 {
+		t.take(v, lacked, m)
+	}
+}
+
+func (t *Transition) take(v catalog.Values, lacked []string, m *broker.Message) {
+	fields, row := v.Texts("fields"), map[string]any{}
+	if m.Values == nil {
+		decoder := json.NewDecoder(bytes.NewReader(m.Data))
+		if decoder.UseNumber(); decoder.Decode(&row) != nil { // the spout's decoder reports it
+			return
+		}
+	}
+	for i, value := range m.Values {
+		row[fields[i]] = value
+	}
+	t.note(v, lacked, row)
+	types, hasMisfit := typed.InOption(v[gstorm.TypesOption]), false
+	for _, field := range lacked {
+		if _, err := typed.Convert(row[field], new(typed.Of(types, field)), typed.Form{Builtin: true}); err != nil {
+			row[field], hasMisfit = nil, true
+		}
+	}
+	if hasMisfit {
+		m.Values = nil
+		m.Data, _ = json.Marshal(row) // it was JSON
+	}
+}
+
+func (t *Transition) note(v catalog.Values, lacked []string, row map[string]any) {
+	t.fields = lacked
+	t.changes++
+	var parts []string
+	for _, field := range v.Texts("primary_key") {
+		parts = append(parts, fmt.Sprint(row[field]))
+	}
+	if key := strings.Join(parts, "/"); len(t.keys) < mostNamedRows && !slices.Contains(t.keys, key) {
+		t.keys = append(t.keys, key)
+	}
+}
+
+// End names the changes that Take has got since the last call.
+func (t *Transition) End(task *gstorm.TaskContext) {
+	if t.changes == 0 {
+		return
+	}
+	task.Logger.Warn("changes came before the table was loaded with its new fields or types. A step changes had null for these fields in old, and in new it may have had null or "+
+		"a value from before the migration. If its conditions read them, check the events of these rows, and pause the table's writers for the next such deploy",
+		slog.String("fields", strings.Join(t.fields, ",")), slog.Int("changes", t.changes), slog.String("first_keys", strings.Join(t.keys, ",")))
+	*t = Transition{}
+}
