@@ -12,6 +12,7 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
@@ -73,6 +74,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	lost := r.dropGone(&search)
 	extent := history.Extent{Missing: r.clauses(), Removed: removed}
 	intact := map[fileID]bool{}
+	var left []*pastFile
 	for _, label := range slices.Sorted(maps.Keys(r.past)) {
 		p := r.past[label]
 		e, err := search.find(p)
@@ -86,6 +88,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 		if intact[idOf(e.info)] = true; current.byID[idOf(e.info)] == nil {
 			extent.Removed = append(extent.Removed, fmt.Sprintf("%s is now %s, which the option path does not match", p.Name, e.name))
 		}
+		left = append(left, p)
 		extent.Records += p.Line
 		extent.Bytes += p.Offset
 	}
@@ -101,7 +104,36 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 		}
 	}
 	extent.GoneUntil = latestOf(r.missing, gone)
+	if hole := latestHole(gone, left); hole != nil {
+		extent.Hole, extent.HoleWritten = hole.loss(), time.Unix(0, hole.written()).UnixMilli()
+	}
 	return extent, nil
+}
+
+// latestHole returns the newest file that is gone although an older one with an earlier name is left; nil: there is none. left is sorted by name.
+func latestHole(gone, left []*pastFile) (hole *pastFile) {
+	oldest := make([]int64, len(left)) // of the files up to each one
+	for i, p := range left {
+		if oldest[i] = cmp.Or(p.written(), math.MaxInt64); i > 0 {
+			oldest[i] = min(oldest[i], oldest[i-1])
+		}
+	}
+	for _, p := range gone {
+		before, _ := slices.BinarySearchFunc(left, p.label, func(other *pastFile, label string) int { return cmp.Compare(other.label, label) })
+		isAmid := before > 0 && oldest[before-1] <= p.written()
+		if isAmid && (hole == nil || p.written() > hole.written()) {
+			hole = p
+		}
+	}
+	return hole
+}
+
+// written returns the modification time that a file had when it was read, in nanoseconds since 1970; 0: it is not known.
+func (p *pastFile) written() int64 {
+	if p.Sum == nil {
+		return p.Modified
+	}
+	return max(p.Modified, p.Sum.Stamp.Modified)
 }
 
 // clauses describes r.missing.

@@ -86,6 +86,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
+			missing.noteHole(spout, extent)
 		}
 		if n := find(p.described.Parts, spout); n != nil && n.Lacks != "" {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, n.Lacks))
@@ -145,6 +146,21 @@ type gaps struct {
 	until     int64 // see history.Extent.GoneUntil
 	hasEdits  bool  // see history.Extent.IsEdited
 	isUndated bool  // until does not cover all of them
+
+	hole        string // advice about history.Extent.Hole; "": there is none
+	holeWritten int64  // history.Extent.HoleWritten, if until does not cover that part
+}
+
+// noteHole notes the part of a spout's history that retention can't explain. It may be inside a range, whatever --since says.
+func (g *gaps) noteHole(spout string, extent history.Extent) {
+	if extent.Hole == "" {
+		return
+	}
+	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, add %s,%s %s",
+		extent.Hole, consent.Gaps.Flag(), consent.Deletes, flag(Reset, spout))
+	if extent.GoneUntil == 0 {
+		g.holeWritten = max(g.holeWritten, extent.HoleWritten)
+	}
 }
 
 // end returns the latest time that any gap can have; 0: it is not known.
@@ -165,7 +181,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		if i := slices.IndexFunc(p.rebuild.Exits, func(e plan.Exit) bool { return e.To == r.output && e.Upserts }); i >= 0 {
 			exit = &p.rebuild.Exits[i]
 		}
-		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > missing.until && !missing.hasEdits
+		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > max(missing.until, missing.holeWritten) && !missing.hasEdits
 		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps && !isWhole(exit.Range, missing) {
 			isLimited = false
 			cause += describeOverlap(r.output, exit.Range, missing)
@@ -191,10 +207,11 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
 	case canLimit && missing.until > 0:
 		advice = ". --since " + p.firstSince(missing) + ", or a later time, leaves the rows before it as they are"
+	case missing.holeWritten > 0:
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	}
-	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice})
+	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
 }
 
 // isWhole reports whether the sources know that they have all input of a range.

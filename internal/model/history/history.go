@@ -29,6 +29,10 @@ type Extent struct {
 	IsEdited bool
 	// GoneUntil is the latest time that the other parts can have, in milliseconds since 1970; 0: it is not known.
 	GoneUntil int64
+	// Hole is a clause about the latest of these parts that is newer than one which is left, so that retention has not removed it; "": there is none.
+	// HoleWritten is when that part was last written, in milliseconds since 1970.
+	Hole        string
+	HoleWritten int64
 	// Removed has a clause for each file that a spout would not read after a reset, not even in an edited version.
 	Removed []string
 	// Snapshot says that the source has the current rows of a table in place of its changes.
