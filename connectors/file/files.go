@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -290,7 +291,14 @@ func (f *files) open(name string) (*tail, error) {
 		return nil, errors.Join(history.Changed(fmt.Errorf("the last line of %s was read before it was complete", name)), t.close())
 	}
 	if err := t.returnTo(f.begun[name], f.task, limits); err != nil {
-		return nil, errors.Join(err, t.close())
+		if err = errors.Join(f.explainChange(name, err), t.close()); err != nil {
+			return nil, err
+		}
+		f.task.Logger.Info("the file was replaced, and its rows replace those with their keys", slog.String("file", name))
+		if t, err = newTail(name, limits); err != nil {
+			return nil, err
+		}
+		t.sumFrom(nil)
 	}
 	if wasReplaced := t.behind.End < f.begun[name].Offset && t.behind.Number == 0; wasReplaced {
 		f.replaced.add(name, f.begun[name].Line, f.begun[name].Latest)

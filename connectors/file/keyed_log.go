@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/history"
 )
@@ -109,4 +110,17 @@ func (f *followed) nextByName() (line.Line, error) {
 		f.turn = (f.turn + 1) % len(f.files)
 	}
 	return line.Line{}, io.EOF
+}
+
+// explainChange returns the error of returnTo with what a key means for it; nil: the file can be read from its beginning. That holds for the only
+// file of a log of changes, because no later rows would be replaced.
+func (f *files) explainChange(name string, err error) error {
+	changed, isChange := errors.AsType[*history.ChangedError](err)
+	switch {
+	case !isChange || f.keyed == nil || logname.IsLog(name):
+		return err
+	case slices.Equal(f.patterns, []string{name}):
+		return nil
+	}
+	return history.Changed(fmt.Errorf("%w. This table has a key, so you can also give the corrected file a new name that sorts last: its rows then replace the former ones, and none is deleted", changed.Cause))
 }

@@ -308,7 +308,7 @@ const lostLookups = "Events that a lookup misses meanwhile only come back by a r
 
 // warnOfShrinking names a load that leaves far fewer rows, or lacks the last ones, because an export that breaks off after a whole row looks like that.
 func (s *spout) warnOfShrinking(inserts, deletes int) {
-	const fewestRows, share = 10, 4
+	const share = 4
 	const consequence = "If its export broke off, the next one brings them back. " + lostLookups + ". To prevent that, export to another name, and rename the file when it is complete"
 	before, lost := s.digests.rows.Len(), deletes-inserts
 	lacksEnd := s.stored.Last.isFull() && !s.load.hasFormerEnd && lost >= len(s.stored.Last) && before >= fewestRows
@@ -317,6 +317,8 @@ func (s *spout) warnOfShrinking(inserts, deletes int) {
 	case deletes > 0 && s.load.keyParts == 0:
 		s.task.Logger.Warn("the table has no rows any more, so all that it had are deleted: if its export has failed, the next one brings them back. " + lostLookups)
 	case s.isInDatabase():
+	case s.MayBeLog != nil && s.hasOnlyNewKeys():
+		s.task.Logger.Warn("the file has none of its former keys, so all former rows are deleted: if each version has only new rows, set the option reload to false; otherwise set it to true")
 	case lost >= fewestRows && lost*share >= before:
 		s.task.Logger.Warn("the file has far fewer rows than before, and the others are deleted. "+consequence, counts...)
 	case lacksEnd:
@@ -353,11 +355,9 @@ func (s *spout) lostKeyPart() int {
 func (s *spout) beginEmitting() error {
 	d := s.difference
 	d.keepDoubtful()
-	if s.MayBeLog != nil && d.deletes() > 0 && s.replay == nil {
-		if reason := s.MayBeLog(); reason != "" {
-			return fmt.Errorf("the file lacks rows that it had before, and %s, so they are not deleted: set the option reload to false if it is a log, "+
-				"and to true if it is an export of the whole table", reason)
-		}
+	if reason := s.signOfLog(); reason != "" {
+		return fmt.Errorf("the file lacks rows that it had before, and %s, so they are not deleted: set the option reload to false if it is a log or has only new rows, "+
+			"and to true if it is an export of the whole table", reason)
 	}
 	s.load.updateAs = rowkind.ReloadUpdate
 	if err := s.unapplied(); err != nil {
@@ -378,6 +378,27 @@ func (s *spout) beginEmitting() error {
 	s.markStale()
 	s.phase = deleting
 	return nil
+}
+
+// fewestRows is from which size on the share of rows that a table loses says something about its file.
+const fewestRows = 10
+
+// hasOnlyNewKeys reports whether a load has rows, and none of the former ones.
+func (s *spout) hasOnlyNewKeys() bool {
+	d := s.difference
+	return d.matched == 0 && d.deletes() > 1 && d.differing.Len() > 0
+}
+
+// signOfLog returns why a load must not delete rows before the user has said what its file is; "": nothing suggests a log.
+func (s *spout) signOfLog() string {
+	if s.MayBeLog == nil || s.difference.deletes() == 0 || s.replay != nil {
+		return ""
+	}
+	reason := s.MayBeLog()
+	if reason == "" && s.hasOnlyNewKeys() && s.difference.deletes() >= fewestRows {
+		return "has none of its former keys"
+	}
+	return reason
 }
 
 // unapplied returns why some consumers will be wrong after the current load; nil: none is known to be.

@@ -176,7 +176,7 @@ func prepareRecords(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fiel
 	if reloads && containsAll(fieldsOf(t, spout, builtins), key) {
 		own[history.ReloadKeyOption] = []string(key)
 	}
-	isKeyedLog := len(key) > 0 && !reloads && reloaded.IsLog(impl.Name, impl.Options) // also with reload set to false
+	isKeyedLog := len(key) > 0 && !reloads && reloaded.IsLog(impl.Name, impl.Options)
 	if isKeyedLog && slices.Contains(history.LogReaders, impl.Name) {
 		impl.Options[history.LogKeyOption] = []string(key)
 	}

@@ -175,7 +175,7 @@ func (c *compiler) noteReloaded(t *planner.Table) {
 		c.doubts = append(c.doubts, readingDoubt{t, "only the new rows of " + t.Name.Text + " are read, so its updates and deletes are missed",
 			"give it 'once' = 'true' to have it loaded again by difference, or 'once' = 'false' if rows are only added"})
 	}
-	if reloaded.MayBeExports(builtin, o) && o[history.ReloadOption] == nil && !c.env.Final {
+	if reloaded.MayBeExports(builtin, o) && !c.env.Final {
 		message, hint := reloaded.LogWarning(t.Name.Text)
 		c.doubts = append(c.doubts, readingDoubt{t, message, hint})
 	}

@@ -33,16 +33,16 @@ func Applies(builtin string, options map[string]any) bool {
 }
 
 // IsLog reports whether such a spout reads several files or the objects of a bucket, whose rows only replace each other. They are not loaded again unless that is asked, because
-// jobs archive such files.
+// jobs archive such files. One file is a log if the user has turned reloads off.
 func IsLog(builtin string, options map[string]any) bool {
 	paths := plan.Names(options["path"])
 	isOneFile := len(paths) == 1 && isSingleFile(paths[0])
-	return readsRecords(builtin, options) && !isOneFile && !isAsked(options)
+	return readsRecords(builtin, options) && (isRefused(options) || !isOneFile && !isAsked(options))
 }
 
-// MayBeExports is IsLog for local files. The spout of a bucket names the option reload itself, when an object is overwritten.
+// MayBeExports is IsLog for local files of which the user has not said what they are. The spout of a bucket names the option reload itself, when an object is overwritten.
 func MayBeExports(builtin string, options map[string]any) bool {
-	return IsLog(builtin, options) && trait.OfSpout(builtin).Has(trait.Files)
+	return IsLog(builtin, options) && !isRefused(options) && trait.OfSpout(builtin).Has(trait.Files)
 }
 
 // LogWarning returns the warning for a table for which MayBeExports holds, and its hint.
@@ -57,7 +57,7 @@ func readsRecords(builtin string, options map[string]any) bool {
 	hasFiles := spout.Has(trait.Files) || spout.Has(trait.Objects)
 	hasRows := hasFiles && !spout.Has(trait.OwnFields) && options["envelope"] == nil
 	readsAll := options["start"] != "end" && !slices.Contains(plan.Names(options["path"]), "-")
-	return hasRows && readsAll && !isRefused(options)
+	return hasRows && readsAll
 }
 
 func isRefused(options map[string]any) bool {
