@@ -6,6 +6,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/gstorm/gstorm"
@@ -233,7 +234,8 @@ func (p *Plan) Description() gstorm.Topology {
 
 // Component returns the component with an id, or nil.
 func (p *Plan) Component(id string) *Component {
-	i, found := slices.BinarySearchFunc(p.Components, id, func(c Component, id string) int { return strings.Compare(c.ID, id) })
+	// A start calls it for each stored value, and slices.BinarySearchFunc would copy each component that it looks at.
+	i, found := sort.Find(len(p.Components), func(i int) int { return strings.Compare(id, p.Components[i].ID) })
 	if !found {
 		return nil
 	}

@@ -34,20 +34,21 @@ type keeper struct {
 	latest  time.Time // the highest event time so far
 	writer  operator.ViewWriter
 
-	former       []string // the statements for state of firstFormat; nil: the plan is theirs
-	atArrival    []string // the statements for state whose conditions do not follow the clock; nil: the plan is theirs, or can't be replaced
-	format       string   // what stored keys of format 1 begin with, in JSON; "": they have stateFormat
-	retyped      string   // see retypedFormat; "": the query is not retyped
-	stale        bool     // keys may have expired while the query was stopped, so time has to pass before the first row
-	converts     bool     // its state is only read for another version
-	restored     bool
-	hasOperation bool // its results have that field, also if it runs a released plan that only appends
-	nets         bool // see gstorm.NetChanges
-	holdsCalls   bool // a function gets only the net changes of a transaction
-	stepped      bool
-	stored       []operator.Stored // see storedTables
-	disk         *spill.Disk
-	checkpointed bool
+	former                   []string // the statements for state of firstFormat; nil: the plan is theirs
+	atArrival                []string // the statements for state whose conditions do not follow the clock; nil: the plan is theirs, or can't be replaced
+	format                   string   // what stored keys of format 1 begin with, in JSON; "": they have stateFormat
+	retyped                  string   // see retypedFormat; "": the query is not retyped
+	stale                    bool     // keys may have expired while the query was stopped, so time has to pass before the first row
+	converts                 bool     // its state is only read for another version
+	restored                 bool
+	hasOperation             bool // its results have that field, also if it runs a released plan that only appends
+	nets                     bool // see gstorm.NetChanges
+	holdsCalls               bool // a function gets only the net changes of a transaction
+	stepped                  bool
+	stored                   []operator.Stored // see storedTables
+	restoredKey, restoredRow []byte            // the buffers of RestoreState
+	disk                     *spill.Disk
+	checkpointed             bool
 }
 
 // Open implements gstorm.Opener.

@@ -105,7 +105,8 @@ type storedKey struct {
 }
 
 // parseKey reads a list of JSON whose elements have no commas. A start does that for each entry, and encoding/json would take a fifth of its time.
-func parseKey(text string) (key storedKey, ok bool) {
+// The name may be in the memory of buffer.
+func parseKey(text string, buffer []byte) (key storedKey, ok bool) {
 	rest, opens := strings.CutPrefix(text, "[")
 	rest, closes := strings.CutSuffix(rest, "]")
 	next := func() (element string) {
@@ -124,14 +125,15 @@ func parseKey(text string) (key storedKey, ok bool) {
 	}
 	table, err := strconv.Atoi(next())
 	key.table = table
-	key.name, ok = base64text.Decode(box.Bytes(rest))
+	key.name, ok = base64text.DecodeInto(buffer, box.Bytes(rest))
 	return key, ok && opens && closes && isKnown && err == nil
 }
 
 // RestoreState implements gstorm.Keeper. Keys keep the format that they have, so that a new gstorm need not rewrite a large state.
 func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
-	found, isKey := parseKey(key)
-	content, isRow := base64text.Decode(stored)
+	found, isKey := parseKey(key, k.restoredKey)
+	content, isRow := base64text.DecodeInto(k.restoredRow, stored)
+	k.restoredKey, k.restoredRow = found.name, content
 	if !isKey || !isRow {
 		return fmt.Errorf("the stored value of %.100s is not of the format %s of SQL's state: has a later gstorm written it?", key, stateFormat)
 	}

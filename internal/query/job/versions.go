@@ -164,7 +164,7 @@ type Upgrade struct {
 
 // NewUpgrade compares two versions. key is any stored key, or "". isView says that the new one is a materialized view.
 func NewUpgrade(stored, fresh *Version, key string, isView bool) *Upgrade {
-	found, _ := parseKey(key)             // the restore reports a damaged one
+	found, _ := parseKey(key, nil)        // the restore reports a damaged one
 	if key != "" && !found.followsClock { // the state lacks the rows that would expire
 		stored, fresh = cmp.Or(stored.AtArrival, stored), cmp.Or(fresh.AtArrival, fresh)
 	}

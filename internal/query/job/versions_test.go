@@ -84,7 +84,7 @@ func resume(t *testing.T, d draft, state checkpoint) *running {
 		if err := k.RestoreState(key, stored); err != nil || json.Unmarshal(stored, &row) != nil {
 			t.Fatalf("%s: %v", d.query, err)
 		}
-		found, _ := parseKey(key)
+		found, _ := parseKey(key, nil)
 		if found.format == "" {
 			found.table = slices.IndexFunc(k.stored, func(s operator.Stored) bool { return s.ID == found.table })
 		}

@@ -50,9 +50,12 @@ func Append(dst, content []byte) []byte {
 }
 
 // Decode returns the bytes of a string, in new memory. It accepts what encoding/json does, and is faster for a string without escapes.
-func Decode(text []byte) (content []byte, ok bool) {
+func Decode(text []byte) (content []byte, ok bool) { return DecodeInto(nil, text) }
+
+// DecodeInto is Decode, and uses the memory of a buffer if that is large enough.
+func DecodeInto(buffer, text []byte) (content []byte, ok bool) {
 	if last := len(text) - 1; last > 0 && text[0] == '"' && text[last] == '"' {
-		if content, err := base64.StdEncoding.AppendDecode(nil, text[1:last]); err == nil {
+		if content, err := base64.StdEncoding.AppendDecode(buffer[:0], text[1:last]); err == nil {
 			return content, true
 		}
 	}
