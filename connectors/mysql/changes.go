@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/gstorm/gstorm"
@@ -56,10 +57,12 @@ type changes struct {
 	sent        *offset  // the last one that Receive has returned. The server sends earlier changes again after a lost connection
 	messages    []broker.Message
 	batches     broker.Batches
-	failed      error     // for the next call of Receive
-	snapshot    *snapshot // nil: none is open
-	replay      *replay   // nil: the spout reads changes
-	log         *binlog   // nil: it is not read yet
+	failed      error      // for the next call of Receive
+	snapshot    *snapshot  // nil: none is open
+	receiving   sync.Mutex // Receive holds it, and Settle while Receive is not called
+	received    time.Time  // when Receive last returned
+	replay      *replay    // nil: the spout reads changes
+	log         *binlog    // nil: it is not read yet
 
 	lastOrigin   origin
 	lastMetadata []any
@@ -189,6 +192,11 @@ func (c *changes) Seek(positions map[string]json.RawMessage) error {
 
 // Receive implements broker.Client.
 func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
+	c.receiving.Lock()
+	defer func() {
+		c.received = time.Now()
+		c.receiving.Unlock()
+	}()
 	if err := cmp.Or(c.failed, c.group.check()); err != nil {
 		c.failed = nil
 		return nil, err
@@ -305,6 +313,7 @@ func (c *changes) metadataOf(table string, what change) (values []any, err error
 
 // Settle implements broker.Client.
 func (c *changes) Settle(ctx context.Context, handled []fmt.Stringer) error {
+	c.endStalledSnapshot(ctx)
 	if c.group == nil {
 		return nil
 	}

@@ -120,7 +120,7 @@ func typesOf(t *table) columnTypes {
 // alter notes the new types of a table, and reports values that have changed without a change of their rows.
 func (c *changes) alter(ctx context.Context, t *table, at offset, e effect, strict bool) error {
 	if capture.HasCatalogTypes(c.values) {
-		now, err := describe(ctx, c.db, t.tableName)
+		now, err := c.describeSettled(ctx, t)
 		if err == nil {
 			err = c.checkCatalogTypes(now)
 		}

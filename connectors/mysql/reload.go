@@ -88,7 +88,7 @@ func (c *changes) reloadOrStop(ctx context.Context, t *table, at offset, d drift
 
 // stillFits reports whether the catalog has a table with its former key, and with the columns of the option fields.
 func (c *changes) stillFits(ctx context.Context, t *table) (bool, error) {
-	now, err := describe(ctx, c.db, t.tableName)
+	now, err := c.describeSettled(ctx, t)
 	if broker.IsPermanent(err) || code(err) == protocol.ER_NO_SUCH_TABLE {
 		return false, nil
 	}

@@ -162,6 +162,22 @@ func (c *changes) beginSnapshot(ctx context.Context, tables []*table) error {
 	return nil
 }
 
+// longestStall is for how long backpressure may keep a snapshot open.
+const longestStall = 5 * time.Second
+
+// endStalledSnapshot ends a snapshot whose rows nobody takes. A migration would wait for its locks, and the application behind that migration.
+// The server only shows such a wait to a user with the right PROCESS. The next call of Receive resumes after the last key.
+func (c *changes) endStalledSnapshot(ctx context.Context) {
+	if !c.receiving.TryLock() {
+		return
+	}
+	defer c.receiving.Unlock()
+	isReading := c.snapshot != nil && c.snapshot.reading && c.replay == nil
+	if isReading && c.failed == nil && time.Since(c.received) > longestStall {
+		c.snapshot, c.failed = nil, c.db.exec(ctx, "ROLLBACK")
+	}
+}
+
 // checkSnapshot returns an error if a table can't have a snapshot.
 func checkSnapshot(t *table) error {
 	switch key := t.unique[primary]; {

@@ -63,6 +63,23 @@ func (c *changes) checkCatalogTypes(now *table) error {
 	return capture.CheckCatalogTypes(c.values, name, now.sqlTypes())
 }
 
+// columnPatience is how long a field may lack its column. A migration that replaces one has several statements, and no transaction.
+const columnPatience = 5 * time.Second
+
+// describeSettled describes a table, and waits a little for the columns of the option fields that it has lost.
+func (c *changes) describeSettled(ctx context.Context, t *table) (*table, error) {
+	for begun := time.Now(); ; {
+		now, err := describe(ctx, c.db, t.tableName)
+		isLost := func(field string) bool { return t.column(field) != nil && now.column(field) == nil }
+		if err != nil || !slices.ContainsFunc(c.fields, isLost) || time.Since(begun) > columnPatience {
+			return now, err
+		}
+		if err := broker.Wait(ctx, columnPatience/50); err != nil {
+			return nil, err
+		}
+	}
+}
+
 // checkFields returns an error for a name in the option fields that no table has, and that of checkCatalogTypes.
 func (c *changes) checkFields() error {
 	if err := c.checkCatalogTypes(c.tables[0]); err != nil {

@@ -225,6 +225,9 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 }
 
 func (c *changes) receive(ctx context.Context) (messages []broker.Message, err error) {
+	if err := c.giveWay(ctx); err != nil {
+		return nil, err
+	}
 	if c.replay != nil {
 		return c.readReplay(ctx)
 	}
@@ -268,6 +271,12 @@ func (*changes) SendsLoaded() bool { return true }
 func (c *changes) Settle(ctx context.Context, handled []fmt.Stringer) error {
 	for _, at := range handled {
 		c.progress.handle(at.(change))
+	}
+	if c.streaming.TryLock() {
+		if c.failed == nil {
+			c.failed = c.giveWay(ctx)
+		}
+		c.streaming.Unlock()
 	}
 	if c.replay != nil {
 		return nil

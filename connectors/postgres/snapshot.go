@@ -1,8 +1,10 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -136,7 +138,8 @@ type snapshot struct {
 	passed    bool          // the stream has reached a transaction that it has not seen
 	tables    []*relation   // that it has locked
 	pages     pager
-	selection // of segment.Table
+	looked    time.Time // see giveWay
+	selection           // of segment.Table
 }
 
 // selection is what a publication has of a table.
@@ -200,6 +203,24 @@ func (c *changes) beginSnapshot(ctx context.Context, tables []*relation) error {
 		return err
 	}
 	return c.watch(ctx, tables...) // they may have changed before they were locked
+}
+
+// giveWayEvery is the time between two looks for statements that wait for a snapshot.
+const giveWayEvery = 250 * time.Millisecond
+
+// giveWay ends the open snapshot if a migration waits for its locks, because all other statements of the application queue behind that one.
+// The error has the spout connect again, and the snapshot resumes after the migration.
+func (c *changes) giveWay(ctx context.Context) error {
+	if c.snapshot == nil || time.Since(c.snapshot.looked) < giveWayEvery {
+		return nil
+	}
+	c.snapshot.looked = time.Now()
+	waiting, err := one(ctx, c.db, "SELECT 1 FROM pg_locks WHERE NOT granted AND locktype = 'relation' AND pg_backend_pid() = ANY (pg_blocking_pids(pid)) LIMIT 1")
+	if waiting == nil {
+		return err
+	}
+	c.snapshot = nil
+	return cmp.Or(exec(ctx, c.db, "ROLLBACK"), errors.New("the snapshot gives up its locks for a migration, and resumes after it"))
 }
 
 // readSnapshot returns the next rows of the first of the tables that are not done.

@@ -479,3 +479,32 @@ func TestAJobEndsItsReplicationWhileItCannotConnect(t *testing.T) {
 	s.order()
 	s.until(s.difference)
 }
+
+func TestAStalledSnapshotLetsAMigrationPass(t *testing.T) {
+	harness.Slow(t, "half a minute")
+	const job = `import time
+
+from gostorm import Builtin, Topology, stream
+
+
+def stall(id):
+    print("stalled", flush=True, file=open(%q, "w"))
+    time.sleep(3600)
+
+
+class Shop(Topology):
+    stream(Builtin.spec("%s_changes", url=%q, tables="big", start="first", fields=["id"])).peek(stall)
+`
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "stalled")
+			s.run(s.source, "CREATE TABLE big (id BIGINT PRIMARY KEY); INSERT INTO big SELECT * FROM "+s.dialect("generate_series(1, 500000)", "seq_1_to_500000"))
+			s.copy = s.newJob("shop.py", fmt.Sprintf(job, path, kind, s.source.url))
+			s.until(func() string {
+				_, err := os.Stat(path)
+				return map[bool]string{true: "no row has arrived"}[err != nil]
+			})
+			s.exec(s.source, "%s", s.dialect("SET LOCAL lock_timeout = '20s'; ALTER TABLE big ADD note TEXT", "ALTER TABLE big WAIT 20 ADD note TEXT"))
+		})
+	}
+}

@@ -76,8 +76,8 @@ func (t *Transition) End(task *gstorm.TaskContext) {
 	if t.changes == 0 {
 		return
 	}
-	task.Logger.Warn("changes came before the table was loaded with its new fields or types. A step changes had null for these fields in old, and in new it may have had null or "+
-		"a value from before the migration. If its conditions read them, check the events of these rows, and pause the table's writers for the next such deploy",
+	task.Logger.Warn("changes came before the table was loaded with its new fields or types. In the events of changes, these fields are null in old, and in new they may be null or "+
+		"from before the migration. If the job has a condition on such events that reads them, check the events of these rows, and pause the table's writers for the next such deploy",
 		slog.String("fields", strings.Join(t.fields, ",")), slog.Int("changes", t.changes), slog.String("first_keys", strings.Join(t.keys, ",")))
 	*t = Transition{}
 }

@@ -595,6 +595,6 @@ func (q *query) now() int64 {
 func (q *query) warnOfNetChanges() {
 	if q.form == changeform.Changes && q.context != nil {
 		q.context.Logger.Warn("a new snapshot replaces the changes that the job has not read, so a row that has passed several states meanwhile makes one event: " +
-			"before a swap of a table or its key, pause the writers until the table is loaded again")
+			"before a table is swapped or renamed, or its key is, pause the writers until the table is loaded again")
 	}
 }
