@@ -178,10 +178,11 @@ func (p *pastFile) among(entries []*entry) (*entry, error) {
 		if p.isTombstone() { // opening each file for each tombstone would take too long
 			isCopyByContent = false
 		}
-		if mayHaveIt := itself || hasReturned || isCopyByName || isCopyByContent; !mayHaveIt {
+		sought, isUnseenCopy := p.asCopyIn(e)
+		if mayHaveIt := itself || hasReturned || isCopyByName || isCopyByContent || isUnseenCopy; !mayHaveIt {
 			continue
 		}
-		found, err := p.in(e)
+		found, err := sought.in(e)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
@@ -190,6 +191,22 @@ func (p *pastFile) among(entries []*entry) (*entry, error) {
 		}
 	}
 	return nil, nil
+}
+
+// asCopyIn returns the file with a fingerprint, if it has only checksums and an entry is named like the result of its rotation or compression.
+// No run has seen that copy yet. Otherwise it returns p.
+func (p *pastFile) asCopyIn(e *entry) (sought *pastFile, mayBeCopy bool) {
+	hasOnlyChecksums := p.Fingerprint.Length <= 0 && p.File != 0 && !hasCompressedName(p.Name)
+	if !hasOnlyChecksums || e.name == p.Name {
+		return p, false
+	}
+	isRotated := logname.IsLog(p.Name) && e.hasRotatedName() && e.isCopyOf(p.Name) || hasCompressedName(e.name) && logname.Unrotated(e.name) == p.Name
+	if !isRotated {
+		return p, false
+	}
+	sought = new(*p)
+	sought.Fingerprint = fingerprint{Length: p.Offset, First: p.Begin, Last: p.End}
+	return sought, true
 }
 
 // forgottenPrefix and a task's index are the name of the position with the task's forgotten files.

@@ -35,6 +35,8 @@ type replayed struct {
 	total    int64            // bytes of the range
 	short    map[string]int64 // the offsets at which files have ended too early
 	finished bool
+
+	hasReportedGone bool
 }
 
 // Replay implements history.Source.
@@ -88,7 +90,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 		if intact[idOf(e.info)] = true; current.byID[idOf(e.info)] == nil {
 			extent.Removed = append(extent.Removed, fmt.Sprintf("%s is now %s, which the option path does not match", p.Name, e.name))
 		}
-		left = append(left, p)
+		left, extent.Latest = append(left, p), max(extent.Latest, p.Latest)
 		extent.Records += p.Line
 		extent.Bytes += p.Offset
 	}
@@ -285,7 +287,7 @@ func (r *replayed) resume(label string) (*tail, error) {
 		return nil, err
 	}
 	if t == nil {
-		return nil, r.task.Missing(p.loss())
+		return nil, r.reportGone(p)
 	}
 	err = t.resume(at, r.limits)
 	if err == nil {
@@ -295,6 +297,15 @@ func (r *replayed) resume(label string) (*tail, error) {
 		err = r.task.Missing(p.loss())
 	}
 	return nil, errors.Join(err, t.close())
+}
+
+// reportGone reports the first file that is not found. The plan has named all of them, and thousands may have expired.
+func (r *replayed) reportGone(p *pastFile) (err error) {
+	if !r.hasReportedGone {
+		err = r.task.Missing(p.loss())
+		r.hasReportedGone = err == nil
+	}
+	return err
 }
 
 // Next implements line.Source.

@@ -101,7 +101,8 @@ type databaseWriter struct {
 // ReadRecord implements broker.RecordWriter.
 func (w *databaseWriter) ReadRecord(ctx context.Context, writer string) (gstorm.Record, error) {
 	record, err := w.Database.ReadRecord(ctx, writer)
-	if err == nil && record.Number == 0 && w.begun == nil && w.changes.values.Bool("changes") {
+	replacesRows := w.changes.values.Bool("changes") || len(w.changes.values.Texts("upsert")) > 0
+	if err == nil && record.Number == 0 && w.begun == nil && replacesRows {
 		w.begun = map[string]bool{}
 	}
 	return record, err

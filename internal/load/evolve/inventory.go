@@ -18,6 +18,7 @@ type Inventory struct {
 	components  map[string]*holdings
 	letters     map[string]int // the number of dead letters that each component can replay
 	progress    plan.Progress  // of the description's rebuild
+	written     int64          // when the latest value was, in milliseconds since 1970
 }
 
 // holdings is what one component has stored.
@@ -89,6 +90,7 @@ func waiting(c *state.Change) *state.Waiting {
 
 // Add counts a stored value, which it does not keep. The error says that the description is damaged or has a newer format.
 func (inv *Inventory) Add(c *state.Change) error {
+	inv.written = max(inv.written, c.Written)
 	switch c.Component {
 	case "":
 		return nil

@@ -19,7 +19,7 @@ import (
 // addExits decides what each output of the branch gets of the history.
 func (r *rebuilding) addExits() {
 	writesAll, _, _ := r.version.Config.Bool(gstorm.FirstWrites) // it was validated
-	r.spec.Supersedes = true
+	r.spec.Supersedes, r.written = true, r.inv.written
 	for _, e := range r.outputs() {
 		exit := r.exitOf(e)
 		isNew, result := r.isNewOutput(e), r.noteResult(&exit)

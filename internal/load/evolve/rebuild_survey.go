@@ -88,6 +88,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
 			missing.noteHole(spout, extent)
 		}
+		missing.present = max(missing.present, extent.Latest)
 		if n := find(p.described.Parts, spout); n != nil && n.Lacks != "" {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, n.Lacks))
 			missing.isUndated = true
@@ -104,7 +105,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			}
 		}
 	}
-	if missing.clauses != nil {
+	if missing.present = cmp.Or(missing.present, p.written); missing.clauses != nil {
 		p.guardAgainst(missing)
 		p.doubtTotals()
 	}
@@ -146,6 +147,7 @@ type gaps struct {
 	until     int64 // see history.Extent.GoneUntil
 	hasEdits  bool  // see history.Extent.IsEdited
 	isUndated bool  // until does not cover all of them
+	present   int64 // the time that the input has reached, or else that of the checkpoint
 
 	hole        string // advice about history.Extent.Hole; "": there is none
 	holeWritten int64  // history.Extent.HoleWritten, if until does not cover that part
@@ -205,6 +207,8 @@ func (p *Plan) guardAgainst(missing gaps) {
 		return
 	case missing.hasEdits:
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
+	case canLimit && missing.until > 0 && p.lacksOpenRows(missing):
+		advice = ". No --since avoids that, because rows that are still open have lost input: restore it, or leave their table out of the rebuild"
 	case canLimit && missing.until > 0:
 		advice = ". --since " + p.firstSince(missing) + ", or a later time, leaves the rows before it as they are"
 	case missing.holeWritten > 0:
@@ -241,6 +245,12 @@ func (p *Plan) firstSince(missing gaps) (since string) {
 	return since
 }
 
+// lacksOpenRows reports whether the gaps reach into a period that still gets input. All results have a time.
+func (p *Plan) lacksOpenRows(missing gaps) bool {
+	first, _ := timerange.TimeOf(p.firstSince(missing)) // it is a time
+	return first > missing.present
+}
+
 // setFloor protects the rows before the range of an exit, whose state the rebuild can't compute.
 func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 	if p.since == "" || exit.Range == nil || !r.hasState || p.rebuild.Compares {
@@ -248,6 +258,10 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 	}
 	floor := exit.Range.FloorWithGaps(missing.end())
 	find(p.described.Parts, exit.To).Floor = floor
+	if floor.Refuses(missing.present) {
+		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has rows that are still open and before the range. Only their present state has all their input, "+
+			"so the rebuild would leave them unfinished, and make dead letters of their next results. Restore the input, leave it out of the rebuild, or wait until they have closed", plan.ShortName(exit.To))})
+	}
 	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one would lack input, so it becomes a dead letter: "+
 		"if such rows can come, restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
 }
@@ -387,6 +401,8 @@ type rebuildPlan struct {
 	dropped    []string      // the branch of an abandoned replay, whose carried tuples are history
 	offers     map[string]map[string]history.Range
 	resetFiles map[string]history.Range // see noteResetFiles
+
+	written int64 // see Inventory.written
 
 	rebuildSettings
 	doubted       []consent.Doubt

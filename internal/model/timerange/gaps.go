@@ -59,6 +59,14 @@ func (r *Range) FloorWithGaps(goneUntil int64) *Floor {
 	return &Floor{r.Column, min(r.From, from), r.From}
 }
 
+// Refuses reports whether the rows that have input of a time are before From.
+func (f *Floor) Refuses(at int64) bool {
+	if f.IsEnd {
+		return at < f.From
+	}
+	return f.Period.begin(time.UnixMilli(at).In(f.location())).UnixMilli() < f.From
+}
+
 // IsEarlier reports whether a value of the column is before the range of the rebuild.
 func (f *Floor) IsEarlier(value any) bool {
 	at, hasTime := TimeOf(packed.Portable(value))
