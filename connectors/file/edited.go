@@ -234,7 +234,11 @@ func (f *followed) isEditedBesideBackup(e *entry, s *followedFile) bool {
 		return f.resembles(e, s) || s.place().Line >= fewestEditedLines && f.hasAsManyLines(e, s)
 	}
 	read := s.place() // otherwise the file may have been rotated out of reach
-	return read.Fingerprint.strong() && e.hasEndingOf(read)
+	if !read.Fingerprint.strong() {
+		isSentAgain, _ := e.has(read.Fingerprint) // reading the file reports an error
+		return isSentAgain && f.isUpload(e) && read.isDistinct(e)
+	}
+	return e.hasEndingOf(read)
 }
 
 // beginsLike reports whether an entry has the first KB of a file. That says nothing if other files have it too.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -78,6 +77,7 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
 		}
 		f.missing = nil
 	}
+	warnOfOtherCase(task, f.patterns)
 	slices.Sort(f.names)
 	f.all = slices.Compact(f.names)
 	f.task, f.uncounted, f.limits = task, f.limits, f.limits.Counted(task)
@@ -294,7 +294,7 @@ func (f *files) open(name string) (*tail, error) {
 		if err = errors.Join(f.explainChange(name, err), t.close()); err != nil {
 			return nil, err
 		}
-		f.task.Logger.Info("the file was replaced, and its rows replace those with their keys", slog.String("file", name))
+		f.logReplacement(name)
 		if t, err = newTail(name, limits); err != nil {
 			return nil, err
 		}

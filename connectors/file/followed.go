@@ -49,6 +49,9 @@ type followed struct {
 	warned  map[fileID]bool // see warnOfUnfinished
 	denied  map[fileID]bool // the files that checkDenied has reported
 
+	caseChecked  time.Time // see checkCase
+	warnedOfCase bool
+
 	series    map[string]bool // to which a log is known to be rotated, see logname.File
 	doubted   map[string]bool // the other series that a warning has named
 	onlyFinds bool            // it opens no file, because a source without follow reads them

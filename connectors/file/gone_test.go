@@ -3,6 +3,7 @@ package file
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -194,4 +195,18 @@ func TestTheDirectoryOfRotatedFilesMayBeEmptyAtFirst(t *testing.T) {
 	if got, err := runStored(t, stored{}, options, -1, nil); len(got) != 1 || err != nil {
 		t.Errorf("the run has emitted %v: %v", got, err)
 	}
+}
+
+func TestASmallUploadThatIsArchivedAndSentAgainIsReadOnce(t *testing.T) {
+	followWith(t, "lines", map[string]string{"a.txt": "1\n2\n3\n"}, map[string]any{"path": "*.txt"}, func(f *follower) {
+		f.has("1", "2", "3")
+		if err := os.Rename(f.path("a.txt"), filepath.Join(t.TempDir(), "a.txt")); err != nil {
+			f.Fatal(err)
+		}
+		f.pass(5 * time.Second)
+		if err := os.WriteFile(f.path("a.txt"), []byte("1\n2\n3\n4\n"), 0o600); err != nil {
+			f.Fatal(err)
+		}
+		f.has("4")
+	})
 }

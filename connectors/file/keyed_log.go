@@ -41,9 +41,7 @@ func (s *spout) checked(l line.Line) (line.Emission, error) {
 		return e, err
 	}
 	if c, found := s.keyed.Note(l.File, e.Values); found {
-		s.task.Logger.Warn("a row replaces one from a newer file, because files that are found together are read in the order of their names. "+
-			"If the newer file is a correction, send it again under a name that sorts last. To be independent of names, give the rows a version, and keep the latest with QUALIFY",
-			"file", c.Older, "line", l.Number, "key", fmt.Sprint(c.Key...), "newer", c.Newer)
+		c.Warn(s.task.Logger, l.Number)
 	}
 	return e, nil
 }
@@ -123,4 +121,14 @@ func (f *files) explainChange(name string, err error) error {
 		return nil
 	}
 	return history.Changed(fmt.Errorf("%w. This table has a key, so you can also give the corrected file a new name that sorts last: its rows then replace the former ones, and none is deleted", changed.Cause))
+}
+
+// logReplacement says that the only file of a log of changes is read from its beginning. Lines of JSON are often a log that was rotated out of reach.
+func (f *files) logReplacement(name string) {
+	const what = "the file was replaced, and its rows replace those with their keys"
+	if !f.limits.IsJSON() {
+		f.task.Logger.Info(what, "file", name)
+		return
+	}
+	f.task.Logger.Warn(what+". If it is a log that was rotated to another directory, the last lines of the former file are missing: add a pattern for that to the option path", "file", name)
 }

@@ -9,11 +9,14 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/sys/fileglob"
 )
 
 // fileID identifies a file, whatever its name and content are.
@@ -264,4 +267,17 @@ func (e *entry) fingerprint() (fingerprint, error) {
 	defer func() { _ = file.Close() }() // it was only read
 	e.whole, err = fingerprintOf(file, e.compressed, math.MaxInt64)
 	return e.whole, err
+}
+
+// warnOfOtherCase names a file that the patterns only miss because of the case of its extension, and reports whether there is one.
+func warnOfOtherCase(task *gstorm.TaskContext, patterns []string) bool {
+	for _, pattern := range patterns {
+		name := fileglob.InOtherCase(pattern)
+		isMatched := func(other string) bool { matches, _ := filepath.Match(other, name); return matches } // matches reports an error
+		if name != "" && task.Index == 0 && !slices.ContainsFunc(patterns, isMatched) {
+			task.Logger.Warn("a file is not read, because its extension has another case than in the option path: add a pattern for it, or rename it", "file", name, "path", pattern)
+			return true
+		}
+	}
+	return false
 }

@@ -68,11 +68,22 @@ func (f *followed) poll(first start) error {
 		f.warnOfUnfinished(unfinishedPatience)
 	}
 	f.checkEnds()
+	f.checkCase()
 	f.shareDescriptors()
 	if f.backlog != nil && len(f.awaited) == 0 {
 		f.backlog.host.Idle(awaitedPart)
 	}
 	return f.forget(first.resumes)
+}
+
+// caseCheckEvery is the time between two calls of warnOfOtherCase, which lists the directories once more.
+const caseCheckEvery = 5 * time.Second
+
+// checkCase is warnOfOtherCase at times, until it has warned.
+func (f *followed) checkCase() {
+	if !f.warnedOfCase && time.Since(f.caseChecked) >= caseCheckEvery {
+		f.warnedOfCase, f.caseChecked = warnOfOtherCase(f.task, f.patterns), time.Now()
+	}
 }
 
 // find lists the files, and makes each one a followed file, unless it is incomplete or a copy.

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/connectors/s3/internal/ledger"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
@@ -74,7 +75,8 @@ type bucket struct {
 	warned     []string        // fields that an object lacks
 	unverified bool            // ledger.Findings.Unverified was logged
 
-	overwritten []overwrites // not yet reported
+	overwritten []overwrites    // not yet reported
+	keyed       *keyedlog.Check // nil: the rows have no key
 
 	mu       sync.Mutex // guards all below
 	handled  broker.Sequence[position]
@@ -122,7 +124,7 @@ func (b *bucket) Connect(ctx context.Context, task *gstorm.TaskContext) error {
 	if b.client, err = connect(ctx, b.values); err != nil && code(err) != accessDenied { // a key for one prefix may not ask for the bucket
 		return err
 	}
-	b.task, b.file = task, folder+broker.Group(b.values, task)
+	b.task, b.file, b.keyed = task, folder+broker.Group(b.values, task), checkOf(b.values)
 	if err := b.begin(ctx); err != nil {
 		return explainOrder(err)
 	}
@@ -164,6 +166,7 @@ func (b *bucket) Receive(ctx context.Context) ([]broker.Message, error) {
 		if r, err = b.nextRow(last); err != nil {
 			break
 		}
+		b.checkOrder(r)
 		b.line = r.Number
 		last.End = r.End
 		at = row{last, r.Number, b.later}

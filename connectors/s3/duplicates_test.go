@@ -3,6 +3,7 @@ package s3
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gstorm/gstorm/connectors/connectortest"
 	"github.com/gstorm/gstorm/connectors/internal/sourcetest"
@@ -30,5 +31,19 @@ func TestARepeatedObjectIsReadAndNamed(t *testing.T) {
 				t.Errorf("the log is %q", log)
 			}
 		})
+	}
+}
+
+func TestACorrectionThatLosesToItsOriginalIsNamed(t *testing.T) {
+	for name, warns := range map[string]bool{"09-corrected": true, "09x": false} {
+		l := newLogs(t, nil)
+		l.clock.delay.Store(int64(time.Hour))
+		l.put("09.json", `{"id":"a","n":1}`)
+		l.clock.delay.Store(0)
+		l.put(name+".json", `{"id":"a","n":2}`)
+		options := map[string]any{"format": "json", "fields": []any{"id", "n"}, history.LogKeyOption: "id"}
+		if log := sourcetest.Read(t, l.spout(options), connectortest.Positions{}, "a", "a"); strings.Contains(log, "newer="+name) != warns {
+			t.Errorf("with %s, the log is %q", name, log)
+		}
 	}
 }

@@ -93,13 +93,15 @@ func (b *bucket) list(ctx context.Context) error {
 	}
 	for {
 		poller := b.poller // nothing changes before the last request has succeeded
-		read, found, done, err := poller.List(b.last.read, b.objects(ctx))
+		times := map[string]int64{}
+		read, found, done, err := poller.List(b.last.read, b.timed(b.objects(ctx), times))
 		if err != nil {
 			return explainOrder(err)
 		}
 		if err := b.enqueue(ctx, read.Pending()); err != nil {
 			return err
 		}
+		b.planKeyed(times)
 		b.poller, b.last, b.changed = poller, b.last.with(read), b.changed || found.Changed
 		if err := b.report(found); err != nil || done || len(b.listed) > 0 {
 			return err

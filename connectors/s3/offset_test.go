@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
@@ -27,11 +28,20 @@ type logs struct {
 	backend  gofakes3.Backend
 	listings atomic.Int64
 	losses   []error // of the last run
+	clock    *lateClock
 }
+
+// lateClock gives objects their times. It is behind by a delay.
+type lateClock struct{ delay atomic.Int64 }
+
+func (c *lateClock) Now() time.Time { return time.Now().Add(-time.Duration(c.delay.Load())) }
+
+func (c *lateClock) Since(t time.Time) time.Duration { return c.Now().Sub(t) }
 
 // newLogs returns a bucket with objects. refuse returns the code of the service's error for a request; "": none.
 func newLogs(t *testing.T, refuse func(*http.Request) string, objects ...string) *logs {
-	l := &logs{T: t, backend: s3mem.New()}
+	l := &logs{T: t, clock: &lateClock{}}
+	l.backend = s3mem.New(s3mem.WithTimeSource(l.clock))
 	handler := gofakes3.New(l.backend).Server()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("list-type") {

@@ -2,12 +2,13 @@
 //
 // Several files with a key are a log of changes, in which the last row of a key counts. Files that a run finds together are read in the order
 // of their names, so gw1-corrected.csv comes before gw1.csv. Modification times can't decide instead, because copying a directory mixes them up.
-// So a Check only reports that the two orders give different rows. It does no I/O.
+// So a Check only reports that the two orders give different rows. It reads no file.
 package keyedlog
 
 import (
 	"fmt"
 	"hash/maphash"
+	"log/slog"
 	"time"
 )
 
@@ -28,6 +29,13 @@ type File struct {
 type Conflict struct {
 	Older, Newer string
 	Key          []any
+}
+
+// Warn logs the conflict of the row in a line.
+func (c Conflict) Warn(log *slog.Logger, line int64) {
+	log.Warn("a row replaces one from a newer file, because files that are found together are read in the order of their names. "+
+		"If the newer file is a correction, send it again under a name that sorts last. To be independent of names, give the rows a version, and keep the latest with QUALIFY",
+		"file", c.Older, "line", line, "key", fmt.Sprint(c.Key...), "newer", c.Newer)
 }
 
 // Check compares the rows of files that are read in another order than they were written in. A nil Check watches no file.

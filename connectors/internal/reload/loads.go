@@ -419,7 +419,7 @@ func (s *spout) unapplied() error {
 // restartBlindly tells lookups that all rows follow.
 func (s *spout) restartBlindly() {
 	if s.isInDatabase() && !s.run.OnlyLookedUp {
-		s.task.Logger.Warn("an earlier version has read this table only once, so results may lack what has changed in it before this run. " +
+		s.task.Logger.Warn("this table was not loaded again before this run, so results may lack its earlier updates and deletes. " +
 			"To compute them again, add " + s.run.Repair)
 	}
 	s.file, s.line = "", 0

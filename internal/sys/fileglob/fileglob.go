@@ -17,6 +17,24 @@ func Glob(pattern string) ([]string, error) {
 	return slices.DeleteFunc(names, isLeftOut), err
 }
 
+// InOtherCase returns a file that a pattern with a wildcard only misses because of the case of its extension, such as W2.CSV for *.csv; "": there is none.
+func InOtherCase(pattern string) string {
+	extension := filepath.Ext(pattern)
+	stem := strings.TrimSuffix(pattern, extension)
+	other := strings.ToUpper(extension)
+	if other == extension {
+		other = strings.ToLower(extension)
+	}
+	if other == extension || !strings.ContainsAny(stem, "*?[") || strings.ContainsAny(extension, "*?[") {
+		return ""
+	}
+	names, _ := Glob(stem + other) // the pattern itself reports an error
+	if len(names) == 0 {
+		return ""
+	}
+	return names[0]
+}
+
 // IsUnfinished reports whether a name has an ending that only programs for transfers give an unfinished file, as in day.csv.tmp.
 func IsUnfinished(path string) bool {
 	ending := filepath.Ext(path)
