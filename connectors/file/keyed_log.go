@@ -52,11 +52,17 @@ func (f *files) planKeyed() {
 		return
 	}
 	f.isPlanned = true
+	for name, at := range f.begun {
+		if at.Offset > 0 {
+			f.keyed.NoteRead(name)
+		}
+	}
 	var unread []keyedlog.File
 	for _, name := range f.inOrder {
 		if f.begun[name].Offset > 0 {
 			continue
 		}
+		f.keyed.WarnIfLate(f.task.Logger, name)
 		if info, err := os.Stat(name); err == nil { // reading it reports an error
 			unread = append(unread, keyedlog.File{Name: name, Modified: info.ModTime()})
 		}
@@ -76,6 +82,18 @@ func (r *replayed) planKeyed(search *finder) {
 		}
 	}
 	r.keyed.Plan(unread)
+}
+
+// noteRead tells the check which files have been begun, before new ones are.
+func (f *followed) noteRead() {
+	if f.keyed == nil {
+		return
+	}
+	for _, s := range slices.Concat(f.files, f.gone.files) {
+		if s.place().Offset > 0 {
+			f.keyed.NoteRead(s.Name)
+		}
+	}
 }
 
 // orderByName sorts the files, and holds those that follow a compressed one that is not read yet.

@@ -135,6 +135,9 @@ func (f *followed) accountFor(unknown []*entry, first start) error {
 	if err := f.identifyEdited(unknown); err != nil {
 		return err
 	}
+	if len(unknown) > 0 {
+		f.noteRead()
+	}
 	for _, e := range unknown {
 		if e.taken || e.isStranger {
 			continue
@@ -265,11 +268,12 @@ func (f *followed) check(s *followedFile) error {
 				return err
 			}
 		}
-		if mayContinueLine := info.Size() > s.size && t.behind.End == s.size; mayContinueLine && f.limits.FinishedAfter() > 0 {
+		if mayContinueLine := info.Size() > t.behind.End && t.awaitsSplitCheck; mayContinueLine {
 			if err := t.checkSplitLine(t.reached(), info.Size(), f.task, f.table == noTable); err != nil {
 				return err
 			}
 		}
+		t.awaitsSplitCheck = t.awaitsSplitCheck && info.Size() <= t.content.offset
 		if isWritten := info.Size() > s.size; isWritten && !t.left.IsZero() {
 			t.left = time.Now()
 		}
@@ -320,6 +324,7 @@ func (f *followed) begin(e *entry, first start) error {
 	}
 	if !s.Finished && !first.atEnd && !f.onlyFinds {
 		f.warnOfDuplicate(e)
+		f.keyed.WarnIfLate(f.task.Logger, e.name)
 	}
 	if err := f.attach(s, e); err != nil {
 		return err

@@ -49,6 +49,8 @@ type tail struct {
 	damageReported bool
 	isHeld         bool // see files.nextLine
 	hasReadOpenEnd bool // see followed.checkEnds
+	// awaitsSplitCheck says that its last line had no line break, so a poll has to look at what is added before that is read.
+	awaitsSplitCheck bool
 
 	// These spare a followed file without a descriptor from being opened while it does not change.
 	seen   os.FileInfo // at the last check; nil: there was none

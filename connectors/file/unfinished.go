@@ -24,6 +24,9 @@ const unfinishedPatience = 5 * time.Second
 
 // nextOfGrowing returns the next line of a file that may grow, or io.EOF. The last one needs no line break if it is known to be whole.
 func (t *tail) nextOfGrowing() (line.Line, error) {
+	if t.awaitsSplitCheck {
+		return line.Line{}, io.EOF
+	}
 	l, err := t.next()
 	if !t.isUnfinished() {
 		return l, err
@@ -33,8 +36,8 @@ func (t *tail) nextOfGrowing() (line.Line, error) {
 		if err != nil {
 			return line.Line{}, err
 		}
-		if time.Since(info.ModTime()) >= t.limits.FinishedAfter() {
-			t.hasReadOpenEnd = true
+		if time.Since(info.ModTime()) >= t.limits.FinishedAfter() && !t.hasWriter() {
+			t.hasReadOpenEnd, t.awaitsSplitCheck = true, true
 			return t.last()
 		}
 	}
@@ -42,6 +45,12 @@ func (t *tail) nextOfGrowing() (line.Line, error) {
 		t.locate(&l)
 	}
 	return l, err
+}
+
+// hasWriter reports whether a file is known to be open for writing.
+func (t *tail) hasWriter() bool {
+	has, _ := writerOf(t.name)
+	return has
 }
 
 // nextLine is tail.last for the current file. With checkpoints, it leaves a last line that is still being written to the next run.

@@ -134,3 +134,17 @@ func TestALineOfAnUnknownWriterIsLeftIfTheOtherFilesEndWithALineBreak(t *testing
 		}
 	}
 }
+
+func TestAnUploadWithAWriterIsNotFinishedHoweverLongItPauses(t *testing.T) {
+	defer func(usual func(string) (bool, bool)) { writerOf = usual }(writerOf)
+	writerOf = func(string) (bool, bool) { return true, true }
+	follow(t, map[string]string{"a.log": "1\n2"}, map[string]any{"finished_after": 2}, func(f *follower) {
+		if err := os.Chtimes(f.path("a.log"), time.Time{}, time.Now()); err != nil { // the clock is virtual
+			f.Fatal(err)
+		}
+		f.pass(10 * time.Second)
+		f.has("1")
+		add(t, f.path("a.log"), "5\n")
+		f.has("25")
+	})
+}

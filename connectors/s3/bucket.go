@@ -256,6 +256,7 @@ func (b *bucket) advance(ctx context.Context) (found bool, err error) {
 			return false, err
 		}
 	}
+	b.checkDate(b.listed[0].Name)
 	b.last, b.listed = b.last.then(b.listed[0]), b.listed[1:]
 	if b.replay == nil {
 		b.last.read = b.last.read.Take()

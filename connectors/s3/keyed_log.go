@@ -62,3 +62,10 @@ func (b *bucket) checkOrder(r codec.Row) {
 		c.Warn(b.task.Logger, r.Number)
 	}
 }
+
+// checkDate is called before an object is read. Of earlier runs, it only knows the last name.
+func (b *bucket) checkDate(name string) {
+	b.keyed.NoteRead(b.last.highest)
+	b.keyed.WarnIfLate(b.task.Logger, name)
+	b.keyed.NoteRead(name)
+}

@@ -7,6 +7,7 @@ package keyedlog
 
 import (
 	"fmt"
+	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"hash/maphash"
 	"log/slog"
 	"time"
@@ -33,6 +34,10 @@ type Conflict struct {
 
 // Warn logs the conflict of the row in a line.
 func (c Conflict) Warn(log *slog.Logger, line int64) {
+	olderSeries, olderStart := logname.Dated(c.Older)
+	if series, start := logname.Dated(c.Newer); series == olderSeries && start < olderStart { // it has only come late, and the names are right
+		return
+	}
 	log.Warn("a row replaces one from a newer file, because files that are found together are read in the order of their names. "+
 		"If the newer file is a correction, send it again under a name that sorts last. To be independent of names, give the rows a version, and keep the latest with QUALIFY",
 		"file", c.Older, "line", line, "key", fmt.Sprint(c.Key...), "newer", c.Newer)
@@ -45,6 +50,8 @@ type Check struct {
 	files map[string]*watched
 	rows  map[uint64]version // by the hash of the key
 	text  []byte
+
+	latest map[string]dated // by the series of logname.Dated
 }
 
 // watched is a file that is out of order.
@@ -62,7 +69,9 @@ type version struct {
 }
 
 // New returns the check for rows that have their key at some places.
-func New(key []int) *Check { return &Check{key: key, seed: maphash.MakeSeed()} }
+func New(key []int) *Check {
+	return &Check{key: key, seed: maphash.MakeSeed(), latest: map[string]dated{}}
+}
 
 // Plan takes the files that have unread rows, in the order in which they will be read. It can be called again while they are read.
 func (c *Check) Plan(unread []File) {

@@ -34,24 +34,37 @@ func Holes(former, present []string) (holes []Hole) {
 	return holes
 }
 
-// byPeriod returns the names of logs with dates, by the name without the date and by that date in seconds.
+// Dated splits a name with a date into the name without it, and that date in seconds since 1970. series is "" for other names.
+func Dated(name string) (series string, start int64) {
+	name = Uncompressed(filepath.Clean(name))
+	all := period.FindAllStringSubmatch(name, -1)
+	if all == nil {
+		return "", 0
+	}
+	const layout = "2006010215"
+	parts := all[len(all)-1]
+	at, err := time.Parse(layout, (parts[1] + parts[2] + parts[3] + parts[4] + "00")[:len(layout)])
+	if err != nil {
+		return "", 0
+	}
+	return period.ReplaceAllString(name, "#"), at.Unix()
+}
+
+// byPeriod returns the names of logs with dates, by the results of Dated.
 func byPeriod(names []string) map[string]map[int64]string {
 	logs := map[string]map[int64]string{}
 	for _, name := range names {
-		directory, base := filepath.Split(Uncompressed(name))
-		parts := period.FindStringSubmatch(base)
-		if parts == nil || !IsLog(base) && !IsLog(Unrotated(base)) {
+		if !IsLog(Uncompressed(name)) && !IsLog(Unrotated(name)) {
 			continue
 		}
-		start, err := time.Parse("2006010215", (parts[1] + parts[2] + parts[3] + parts[4] + "00")[:len("2006010215")])
-		if err != nil {
+		log, start := Dated(name)
+		if log == "" {
 			continue
 		}
-		log := filepath.Join(directory, period.ReplaceAllString(base, ""))
 		if logs[log] == nil {
 			logs[log] = map[int64]string{}
 		}
-		logs[log][start.Unix()] = name
+		logs[log][start] = name
 	}
 	return logs
 }

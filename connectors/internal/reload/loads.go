@@ -287,7 +287,7 @@ func (s *spout) incompleteness() error {
 		return errors.New("its first line does not name the declared columns, as that of the last export did. --accept-loss reads them by position")
 	case s.load.lastBadIn != "" && openfile.EndsWithinLine(s.load.lastBadIn):
 		return fmt.Errorf("%s ends within an invalid record, as after an interrupted export", s.load.lastBadIn)
-	case s.seemsCutInLastCell():
+	case s.difference.deletes() > 0 && s.mayBeCutInLastCell():
 		return fmt.Errorf("%s lacks rows, and ends within a changed one, as after an interrupted export; if it is complete, add a line break at its end", s.file)
 	}
 	return nil
@@ -335,10 +335,16 @@ func (s *spout) warnOfFormerExports() {
 	}
 }
 
-// seemsCutInLastCell reports whether a load ends with a record that is valid, but is probably only the beginning of its line.
-func (s *spout) seemsCutInLastCell() bool {
-	lacksUsualBreak := s.stored.EndsWithBreak && openfile.EndsWithinCell(s.file)
-	return lacksUsualBreak && s.difference.lastDiffers && s.difference.deletes() > 0
+// mayBeCutInLastCell reports whether a load ends with a new or changed record that is valid, but may only be the beginning of its line.
+func (s *spout) mayBeCutInLastCell() bool {
+	return s.stored.EndsWithBreak && s.difference.lastDiffers && openfile.EndsWithinCell(s.file)
+}
+
+// warnOfCutEnd names such a load. One that also lacks rows has failed.
+func (s *spout) warnOfCutEnd() {
+	if s.mayBeCutInLastCell() {
+		s.task.Logger.Warn("the file lacks its usual last line break, so its last row may be cut short: if its export broke off, the next one corrects that", slog.String("file", s.file))
+	}
 }
 
 // lostKeyPart returns a field of the key that is null in the whole load, but not in the emitted rows, as after it was renamed; -1: there is none.
@@ -374,6 +380,7 @@ func (s *spout) beginEmitting() error {
 		s.warnOfShrinking(inserts, d.deletes())
 	}
 	s.warnOfFormerExports()
+	s.warnOfCutEnd()
 	d.forgetBad()
 	s.markStale()
 	s.phase = deleting

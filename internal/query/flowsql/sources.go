@@ -191,7 +191,7 @@ func warnOfLog(t *gstorm.Topology, spout *gstorm.Component, step *gstorm.TableSt
 		return nil
 	}
 	message, hint := reloaded.LogWarning(spout.ID)
-	return gstorm.Problems{{Severity: gstorm.Warning, At: step.At, Message: message, Hint: hint + "; otherwise set it to false"}}
+	return gstorm.Problems{{Severity: gstorm.Warning, At: step.At, Message: message, Hint: hint}}
 }
 
 // isOnlyTable reports whether all consumers of a spout read it as a table with a key. Steps that read it as events would get the changes of a reload too.

@@ -198,12 +198,18 @@ const unboundedState = "unbounded state: "
 // ttlAdvice follows such a warning. It suggests no length, because only the user knows when a key can no longer return.
 const ttlAdvice = "exact results need that; SET '" + ttlOption + "' bounds it, but a key that returns after that time starts from nothing, and overwrites its result"
 
+func isUnbounded(p gstorm.Problem) bool {
+	return p.Severity == gstorm.Warning && strings.Contains(p.Message, ": "+unboundedState)
+}
+
+// WithoutUnboundedState returns some problems without the warnings about unbounded state.
+func WithoutUnboundedState(problems gstorm.Problems) gstorm.Problems {
+	return slices.DeleteFunc(slices.Clone(problems), isUnbounded)
+}
+
 // Summarize returns some problems with one warning in place of several about unbounded state.
 func Summarize(problems gstorm.Problems) gstorm.Problems {
-	isUnbounded := func(p gstorm.Problem) bool {
-		return p.Severity == gstorm.Warning && strings.Contains(p.Message, ": "+unboundedState)
-	}
-	others := slices.DeleteFunc(slices.Clone(problems), isUnbounded)
+	others := WithoutUnboundedState(problems)
 	count := len(problems) - len(others)
 	if count < 2 {
 		return problems

@@ -40,15 +40,15 @@ func IsLog(builtin string, options map[string]any) bool {
 	return readsRecords(builtin, options) && (isRefused(options) || !isOneFile && !isAsked(options))
 }
 
-// MayBeExports is IsLog for local files of which the user has not said what they are. The spout of a bucket names the option reload itself, when an object is overwritten.
+// MayBeExports is IsLog for files of which the user has not said what they are.
 func MayBeExports(builtin string, options map[string]any) bool {
-	return IsLog(builtin, options) && !isRefused(options) && trait.OfSpout(builtin).Has(trait.Files)
+	return IsLog(builtin, options) && !isRefused(options)
 }
 
 // LogWarning returns the warning for a table for which MayBeExports holds, and its hint.
 func LogWarning(table string) (message, hint string) {
 	return "the files of " + table + " are a log of changes, so a row that a later file lacks is not deleted",
-		"if each file is a whole export, write it under one name, or set the option reload to true and remove the former ones"
+		"if each file is a whole export, write it under one name, or set the option reload to true and remove the former ones; otherwise set it to false"
 }
 
 // readsRecords reports whether a spout reads the rows of a table from the beginning of its files.

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/cmd/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/observe/stats"
+	"github.com/gstorm/gstorm/internal/query/job"
 )
 
 // runOutput prints the messages of `gstorm run` between runs, and each run's summary. It implements run.Output.
@@ -20,6 +21,8 @@ type runOutput struct {
 	form   string   // of the summary: text, json or none
 	path   string   // of the summary file; "": none
 	file   *os.File // the summary file of the current run; nil: none
+
+	resumes bool // its directory of state is not empty
 }
 
 // newRunOutput reads the flags for the summary.
@@ -28,12 +31,18 @@ func (g *group) newRunOutput(c *cli.Context) (*runOutput, error) {
 	if o.form != "text" && o.form != "json" && o.form != "none" {
 		return nil, command.Usagef(c, "--summary is %q, expected text, json or none", o.form)
 	}
+	stored, _ := os.ReadDir(c.String("state")) // the run reports an error
+	o.resumes = len(stored) > 0
 	return o, nil
 }
 
 // Loaded implements run.Output.
 func (o *runOutput) Loaded(l *launch.Loaded) {
-	o.env.Complain(l.Problems)
+	problems := l.Problems
+	if o.resumes { // each scheduled run would repeat them, and hide the warnings about its input
+		problems = job.WithoutUnboundedState(problems)
+	}
+	o.env.Complain(problems)
 	o.env.Note(l.Choice())
 }
 
