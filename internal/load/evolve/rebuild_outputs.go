@@ -87,6 +87,7 @@ type result struct {
 	boundsDeletes bool              // it can delete only the rows from a time on
 	isTotal       bool              // each of its rows can depend on input of any age
 	hasState      bool              // a row is computed from several events
+	hasOwnPeriod  bool              // the user's code computes its time, so a row may cover more than a day
 	totalsCalls   bool              // see Plan.TotalsCalls
 	allTimeStep   string            // see job.Traits.AllTimeStep
 }
@@ -109,6 +110,7 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	found.totalsCalls = (aggregates || accumulates) && slices.ContainsFunc(r.upstream(exit.From), isCode)
 	found.isTotal = accumulates || aggregates && found.time == nil
 	if found.time != nil {
+		found.hasOwnPeriod = aggregates && found.time.Period == timerange.Period{} && r.isComputedByCode(exit.From, found.time.Field)
 		isDatabase := to.of.Implementation.Options["upsert"] != nil
 		found.boundsDeletes = isDatabase || to.Kind == viewKind && slices.Contains(exit.Key, found.time.Field)
 	}
@@ -119,6 +121,13 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	}
 	r.results = append(r.results, found)
 	return found
+}
+
+// isComputedByCode reports whether a field of a component is first emitted by the user's code.
+func (r *rebuilding) isComputedByCode(id, field string) bool {
+	emits := func(id string) bool { return r.part(id).of.Outputs[gstorm.DefaultStream].Fields.Contains(field) }
+	isEmittingCode := func(id string) bool { return !r.part(id).Builtin && emits(id) }
+	return slices.ContainsFunc(r.upstream(id), isEmittingCode) && !slices.ContainsFunc(sourcesOf(r.version, id), emits)
 }
 
 // keepFloors gives each output its stored floor, unless the state before it is computed again.

@@ -261,6 +261,9 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 	if floor.Refuses(missing.present) {
 		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has rows that are still open and before the range. Only their present state has all their input, "+
 			"so the rebuild would leave them unfinished, and make dead letters of their next results. Restore the input, leave it out of the rebuild, or wait until they have closed", plan.ShortName(exit.To))})
+	} else if ofMonths := (timerange.Floor{Column: floor.Monthly(), From: floor.From}); r.hasOwnPeriod && ofMonths.Refuses(missing.present) {
+		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("your code computes the %s of %s, and the history lacks a part of the present month. That does no harm to rows of days. "+
+			"The row of a week or month that is still open would stay unfinished: then restore the input, or leave it out of the rebuild", floor.Field, plan.ShortName(exit.To))})
 	}
 	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one would lack input, so it becomes a dead letter: "+
 		"if such rows can come, restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
@@ -270,7 +273,8 @@ func (p *Plan) doubtTotals() {
 	siblings := strings.Join(append([]string{""}, p.siblings...), ". ") // a refused plan shows no warnings
 	for _, r := range p.results {
 		if r.isTotal {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can", plan.ShortName(r.output)) + siblings})
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can. "+
+				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + siblings})
 		} else if r.allTimeStep != "" {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new. "+
 				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})
@@ -287,6 +291,8 @@ func (p *Plan) warnOfEarlierInput() {
 	looksUp := slices.ContainsFunc(p.doubted, func(d consent.Doubt) bool { return d.Reason == consent.Lookups })
 	for _, r := range p.results {
 		switch name := plan.ShortName(r.output); {
+		case p.UnknownPeriod(r.output) != "":
+			p.Warnings = append(p.Warnings, name+": "+p.UnknownPeriod(r.output))
 		case !p.ReachesBeforeRange(r.output):
 		case looksUp:
 			p.Warnings = append(p.Warnings, name+" "+EarlierLookups)
@@ -351,6 +357,21 @@ func (p *Plan) ReachesBeforeRange(output string) bool {
 	return p.since != "" && slices.ContainsFunc(p.rebuild.Exits, func(e plan.Exit) bool {
 		return e.To == output && e.Upserts && (e.Range == nil || e.Range.Begun < e.Range.Asked)
 	})
+}
+
+// UnknownPeriod returns a sentence about an output whose rows may cover a month that begins before --since; "": they are known not to.
+func (p *Plan) UnknownPeriod(output string) string {
+	i := slices.IndexFunc(p.results, func(r result) bool { return r.output == output && r.hasOwnPeriod })
+	if i < 0 || p.since == "" {
+		return ""
+	}
+	monthly := p.results[i].time.Monthly()
+	whole, _ := monthly.Since(p.since) // rebuildSettingsOf has checked it
+	if whole.Begun == whole.Asked {
+		return ""
+	}
+	return fmt.Sprintf("your code computes %s, so each row counts as that of a day. The row of a week or month that has begun before --since is left out: for months, write --since %s",
+		monthly.Field, monthly.Bound(whole.Begun).Value)
 }
 
 // Letters returns how many dead letters the checkpoint has for a component to replay, by its stored id.

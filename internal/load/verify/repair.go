@@ -122,7 +122,12 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		isShared := func(code string) bool {
 			return v.leadsTo(code, output.id) && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
 		}
-		if output.Tables != nil && !output.Differs() && v.hasOpenWindows(output.id) && slices.ContainsFunc(v.plan.Calls(), isShared) {
+		isEqual := output.Tables != nil && !output.Differs()
+		switch {
+		case !isEqual || !v.hasOpenWindows(output.id) || !slices.ContainsFunc(v.plan.Calls(), isShared):
+		case v.plan.Rebuild().Lossy || v.plan.ReachesBeforeRange(output.id): // its state may have what the rebuild would not give
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are. If the differences are from an edit of the code that also leads to this table, add --rebuild %s yourself", output.Name))
+		default:
 			output.Notes = append(output.Notes, "the repair computes them again, because they have results of the same code")
 			others = append(others, output)
 		}

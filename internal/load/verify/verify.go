@@ -15,6 +15,7 @@ import (
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,6 +31,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
 )
@@ -143,6 +145,7 @@ func (v *verification) recompute(ctx context.Context) error {
 	stop()
 	watching.Wait()
 	v.noteFailures(letters)
+	v.noteLateRows(worker.Snapshot().Components)
 	if closing := worker.Secrets.Close(); errors.Is(err, history.ErrCompared) {
 		return closing
 	}
@@ -188,6 +191,21 @@ func (v *verification) noteFailures(list *deadletters.List) {
 			output.Notes = append(output.Notes, "the computed results lack "+stats.Quantity(ofCode, "tuple")+" on which your code has failed")
 		case len(letters) > 0:
 			output.caveats = append(output.caveats, "the computed results lack "+stats.Quantity(len(letters), "tuple")+" that failed. If the job has handled these, the table may be right")
+		}
+	}
+}
+
+// noteLateRows keeps a table from being called equal if the computation has dropped late tuples, as the job has.
+func (v *verification) noteLateRows(components []stats.Component) {
+	for _, c := range components {
+		if c.Lost == 0 || !strings.Contains(c.LostReason, eventtime.LateTuple) {
+			continue
+		}
+		for _, output := range v.report.Outputs {
+			if output.Tables != nil && output.Skipped == "" && v.leadsTo(c.ID, output.id) {
+				output.Skipped = fmt.Sprintf("%s that came too late for %s, and that the table and the computed result both lack: raise the lag of the spout or the allowed lateness, and verify again",
+					stats.Quantity(int(c.Lost), "tuple"), c.ID)
+			}
 		}
 	}
 }

@@ -36,6 +36,12 @@ type Column struct {
 	Period Period `json:"-"`
 }
 
+// Monthly returns the column for rows that cover months.
+func (c Column) Monthly() Column {
+	c.Period = Period{Calendar: "month"}
+	return c
+}
+
 // Period is the time that a row covers. The zero value stands for a day or less.
 type Period struct {
 	Calendar string // week, month, quarter or year
