@@ -167,3 +167,39 @@ func TestAFieldThatIsAddedToAJobHasItsOldValues(t *testing.T) {
 		})
 	}
 }
+
+func TestABackfillMakesNoEvents(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "sent")
+			notified := func() []string {
+				text, _ := os.ReadFile(path) // it may not exist yet
+				return strings.Fields(string(text))
+			}
+			pay := func(column, paid string) func() string {
+				return func() string { // a snapshot makes no events
+					s.exec(s.source, "INSERT INTO orders (id, customer_id, %s) SELECT max(id) + 1000, 1, %s FROM orders", column, paid)
+					return map[bool]string{false: "no event"}[len(notified()) > 0]
+				}
+			}
+			job := fmt.Sprintf(payments, path, kind, s.source.url)
+			s.exec(s.source, "UPDATE orders SET status = 'paid'")
+			s.copy = s.newJob("shop.py", job)
+			s.until(pay("status", "'paid'"))
+			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
+			<-s.copy.ended
+			s.run(s.source, "ALTER TABLE orders ADD stage INT DEFAULT 0; UPDATE orders SET stage = 1, quantity = 5; ALTER TABLE orders DROP status")
+			must(t, os.Remove(path))
+			must(t, os.WriteFile(s.copy.file, []byte(strings.NewReplacer(`"status": str`, `"stage": int`, `["status"] == "paid"`, `["stage"] == 1`).Replace(job)), 0o600))
+			s.copy.start(false)
+			<-s.copy.ended
+			s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
+			s.copy.start(false)
+			s.until(pay("stage", "1"))
+			if slices.ContainsFunc(notified(), func(id string) bool { return len(id) < len("1000") }) {
+				t.Errorf("orders that were paid before have events: %v", notified())
+			}
+		})
+	}
+}

@@ -35,6 +35,7 @@ var railsMigrations = []railsMigration{
 	{"change_column to a wider type with using", "ALTER TABLE orders ALTER quantity TYPE DECIMAL(16, 2) USING quantity / 2", "UPDATE orders SET quantity = quantity / 2; ALTER TABLE orders MODIFY quantity DECIMAL(16, 2)"},
 	{"change_column from decimal to bigint", "ALTER TABLE orders ALTER quantity TYPE BIGINT USING quantity * 100; UPDATE orders SET quantity = 900000000000000000 WHERE id = 2", "ALTER TABLE orders MODIFY quantity BIGINT; UPDATE orders SET quantity = 900000000000000000 WHERE id = 2"},
 	{"change_column with using", "ALTER TABLE orders ALTER coupon TYPE INT USING LENGTH(coupon)", "UPDATE orders SET coupon = LENGTH(coupon); ALTER TABLE orders MODIFY coupon INT"},
+	{"a text is replaced by a number", "ALTER TABLE orders ADD stage VARCHAR(9); UPDATE orders SET stage = 'open'; ALTER TABLE orders ADD code INT; UPDATE orders SET code = 1; ALTER TABLE orders DROP COLUMN stage; ALTER TABLE orders RENAME COLUMN code TO stage", ""},
 	{"add_enum_value", "ALTER TYPE state ADD VALUE 'refunded'; UPDATE orders SET status = 'refunded' WHERE id = 2", "ALTER TABLE orders MODIFY status ENUM('new', 'paid', 'refunded') DEFAULT 'new'; UPDATE orders SET status = 'refunded' WHERE id = 2"},
 	{"rename_enum_value", "ALTER TYPE state RENAME VALUE 'paid' TO 'settled'", "ALTER TABLE orders MODIFY status VARCHAR(10) DEFAULT 'new'; UPDATE orders SET status = 'settled' WHERE status = 'paid'"},
 	{"add_column of JSON", `ALTER TABLE customers ADD settings JSONB DEFAULT '{"a":1}'`, `ALTER TABLE customers ADD settings JSON DEFAULT ('{"a":1}')`},
@@ -223,6 +224,9 @@ func TestACopyFollowsMigrations(t *testing.T) {
 			s.until(s.difference)
 			if cities, err := valuesOf(s.target, s.targetKind, "customers", "city"); !strings.HasPrefix(cities, "Oslo Rome Bern") {
 				t.Errorf("the removed column has %q in the copy: %v", cities, err)
+			}
+			if log := s.copy.log(); strings.Contains(log, "is no number") {
+				t.Errorf("a change from before a migration was refused:\n%s", log)
 			}
 		})
 	}

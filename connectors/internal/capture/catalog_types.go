@@ -33,7 +33,7 @@ func CheckCatalogTypes(v catalog.Values, table string, now dbtable.Table) error 
 	for _, column := range now.Columns {
 		if was, is := planned[column], now.Types[column]; was != "" && was != "ANY" && was != is {
 			return broker.Permanent(fmt.Errorf("change capture of %s has stopped: the column %s has the type %s now, and the job was loaded when it had %s. %s. "+
-				"Until it has loaded the table again, the step changes has null for that column in old, so keep the table's writers paused if a condition reads it",
+				"Until it has loaded the table again, the step changes takes that column for unchanged, so keep the table's writers paused if a condition reads it",
 				table, column, is, was, loadAgain))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // A job that starts with new fields, or with other types, first gets the changes that it has not read, and then a refresh. Until that, its table
@@ -47,6 +48,7 @@ func (t *Transition) take(v catalog.Values, lacked []string, m *broker.Message) 
 		row[fields[i]] = value
 	}
 	t.note(v, lacked, row)
+	markLacked(v, lacked, m)
 	types, hasMisfit := typed.InOption(v[gstorm.TypesOption]), false
 	for _, field := range lacked {
 		if _, err := typed.Convert(row[field], new(typed.Of(types, field)), typed.Form{Builtin: true}); err != nil {
@@ -57,6 +59,21 @@ func (t *Transition) take(v catalog.Values, lacked []string, m *broker.Message) 
 		m.Values = nil
 		m.Data, _ = json.Marshal(row) // it was JSON
 	}
+}
+
+// markLacked tells the query for which fields its old row says nothing.
+func markLacked(v catalog.Values, lacked []string, m *broker.Message) {
+	place := slices.Index(v.Texts("metadata"), rowkind.UnchangedColumns)
+	if place < 0 || place >= len(m.Extra) {
+		return
+	}
+	names, _ := m.Extra[place].([]any)
+	names = slices.Clone(names)
+	for _, field := range lacked {
+		names = append(names, rowkind.LackedPrefix+field)
+	}
+	m.Extra = slices.Clone(m.Extra) // messages can share it
+	m.Extra[place] = names
 }
 
 func (t *Transition) note(v catalog.Values, lacked []string, row map[string]any) {
@@ -76,8 +93,8 @@ func (t *Transition) End(task *gstorm.TaskContext) {
 	if t.changes == 0 {
 		return
 	}
-	task.Logger.Warn("changes came before the table was loaded with its new fields or types. In the events of changes, these fields are null in old, and in new they may be null or "+
-		"from before the migration. If the job has a condition on such events that reads them, check the events of these rows, and pause the table's writers for the next such deploy",
+	task.Logger.Warn("changes came before the table was loaded with its new fields or types, so the events of the step changes take these fields for unchanged. That is right for a backfill. "+
+		"If the application has changed them meanwhile, and a condition on events reads them, check these rows, and pause its writers for the next such deploy",
 		slog.String("fields", strings.Join(t.fields, ",")), slog.Int("changes", t.changes), slog.String("first_keys", strings.Join(t.keys, ",")))
 	*t = Transition{}
 }

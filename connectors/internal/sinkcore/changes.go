@@ -238,8 +238,9 @@ func (s *Changes) checkColumns(changes []*Change) error {
 func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*Change, failed gstorm.TupleErrors, err error) {
 	store := make([]Change, len(tuples))
 	changes, failed = make([]*Change, len(tuples)), gstorm.TupleErrors{}
+	isDefinition, lastDefinition := s.findDefinitions(tuples)
 	for i, t := range tuples {
-		if s.sources != nil && definitionOf(t) != "" {
+		if isDefinition[i] {
 			continue
 		}
 		name, invalid := s.nameOf(t)
@@ -259,6 +260,9 @@ func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*
 		}
 		if err := s.adapt(ctx, c); err != nil {
 			return nil, nil, err
+		}
+		if i < lastDefinition {
+			s.dropFormerTexts(c)
 		}
 		changes[i] = c
 	}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gstorm/gstorm"
@@ -258,6 +259,39 @@ func (s *Changes) adapt(ctx context.Context, c *Change) error {
 	}
 	c.Columns, c.Values = columns, values
 	return nil
+}
+
+// findDefinitions returns the places of the definitions among some tuples, and the last of them; 0: there is none.
+func (s *Changes) findDefinitions(tuples []*gstorm.Tuple) (isDefinition map[int]bool, last int) {
+	if s.sources == nil {
+		return nil, 0
+	}
+	isDefinition = map[int]bool{}
+	for i, t := range tuples {
+		if definitionOf(t) != "" {
+			isDefinition[i], last = true, i
+		}
+	}
+	return isDefinition, last
+}
+
+// dropFormerTexts leaves out the texts of a change that a later migration of its batch has converted to numbers. The copy has followed that
+// already, and would refuse them. The refresh brings the numbers.
+func (s *Changes) dropFormerTexts(c *Change) {
+	source := s.sources.tables[c.Table.name]
+	if source == nil || c.Removes() {
+		return
+	}
+	var columns []string
+	var values []any
+	for i, name := range c.Columns {
+		text, isText := packed.Portable(c.Values[i]).(string)
+		isOfNumbers := isText && source.HasNumbers(name) && !slices.Contains(source.Key, name)
+		if _, err := strconv.ParseFloat(text, 64); !isOfNumbers || !errors.Is(err, strconv.ErrSyntax) {
+			columns, values = append(columns, name), append(values, c.Values[i])
+		}
+	}
+	c.Columns, c.Values = columns, values
 }
 
 // explainMissing adds the statements that a table needs to an error about it.

@@ -139,3 +139,13 @@ func (t *Table) HasReplacedKey(previous *Table, key []string) bool {
 	}
 	return slices.Equal(present(key), present(previous.Key)) && !slices.Equal(present(key), present(t.Key))
 }
+
+// HasNumbers reports whether the table has a column with some name and a type of single numbers.
+func (t *Table) HasNumbers(name string) bool {
+	column := t.Column(name)
+	if column == nil {
+		return false
+	}
+	c := t.Dialect.capacityOf(*column)
+	return !c.array && (c.family == integer || c.family == decimal || c.family == float)
+}

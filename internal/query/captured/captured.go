@@ -3,6 +3,7 @@ package captured
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -59,10 +60,25 @@ func (f Fields) Unchanged(values []any, columns func() []string, isOutdated bool
 			places = append(places, int64(place))
 		}
 	}
+	if places == nil {
+		return nil
+	}
 	if isOutdated {
 		places = append(places, operator.Outdated)
 	}
 	return places
+}
+
+// Lacked returns the fields that the values of a tuple name by rowkind.LackedPrefix.
+func (f Fields) Lacked(values []any) (fields []string) {
+	names, _ := valueAt(values, f.unchanged).([]any)
+	for _, name := range names {
+		text, _ := name.(string)
+		if field, isLacked := strings.CutPrefix(text, rowkind.LackedPrefix); isLacked {
+			fields = append(fields, strings.Clone(field))
+		}
+	}
+	return fields
 }
 
 // valueAt returns nil for a place that the values lack, as those of an older dead letter may.

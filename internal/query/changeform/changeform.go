@@ -5,6 +5,7 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
+	"slices"
 )
 
 // Option is the option of the bolt sql that has its Form.
@@ -55,6 +56,9 @@ type Writer struct {
 	Key []int
 	// FromSnapshot says that a row of a snapshot has caused the changes.
 	FromSnapshot bool
+	// Lacked has the columns whose former values are not known where they are null, as after a migration. They count as unchanged, or its
+	// backfill would make an event for each row.
+	Lacked []string
 }
 
 // Write emits the tuples for the changes of one step, the deletes first.
@@ -63,6 +67,7 @@ func (w *Writer) Write(changes []operator.Change, emit func(values []any, delete
 		return
 	}
 	updates := w.pair(changes)
+	w.fillLacked(updates)
 	for _, deletes := range [...]bool{true, false} {
 		for _, u := range updates {
 			if (u.after == nil) == deletes && !u.isVoid() {
@@ -101,6 +106,18 @@ func (w *Writer) pair(changes []operator.Change) []update {
 		}
 	}
 	return updates
+}
+
+func (w *Writer) fillLacked(updates []update) {
+	for _, name := range w.Lacked {
+		column := slices.IndexFunc(w.Columns, func(c value.Field) bool { return c.Name == name })
+		for i, u := range updates {
+			if isUpdate := u.before != nil && u.after != nil; isUpdate && column >= 0 && u.before[column] == nil {
+				updates[i].before = slices.Clone(u.before)
+				updates[i].before[column] = u.after[column]
+			}
+		}
+	}
 }
 
 func (w *Writer) values(u update) []any {

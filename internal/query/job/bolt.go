@@ -229,10 +229,11 @@ type query struct {
 	numbers      numberWatch
 	offsets      offsetWatch
 	form         changeform.Form
-	isOfFlow     bool // its statements are those of a flow over tables
-	keepsDeleted bool // the log says that the result keeps rows which a reloaded table has deleted
-	inSnapshot   bool // the last tuple of a captured table is in a snapshot
-	fromSnapshot bool // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
+	isOfFlow     bool     // its statements are those of a flow over tables
+	lacked       []string // see changeform.Writer.Lacked
+	keepsDeleted bool     // the log says that the result keeps rows which a reloaded table has deleted
+	inSnapshot   bool     // the last tuple of a captured table is in a snapshot
+	fromSnapshot bool     // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow
@@ -589,12 +590,4 @@ func (q *query) now() int64 {
 		now = time.Now()
 	}
 	return now.UnixMilli() * value.Millisecond
-}
-
-// warnOfNetChanges is called when a new snapshot takes the place of the unread changes of a table.
-func (q *query) warnOfNetChanges() {
-	if q.form == changeform.Changes && q.context != nil {
-		q.context.Logger.Warn("a new snapshot replaces the changes that the job has not read, so a row that has passed several states meanwhile makes one event: " +
-			"before a table is swapped or renamed, or its key is, pause the writers until the table is loaded again")
-	}
 }

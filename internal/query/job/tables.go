@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/query/captured"
+	"github.com/gstorm/gstorm/internal/query/changeform"
 	"github.com/gstorm/gstorm/internal/query/reloaded"
 	"github.com/gstorm/gstorm/internal/sql/callrow"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -113,7 +114,9 @@ func (q *query) noteOrigin(input int, values []any, row value.Row) (isOutdated b
 		return false
 	}
 	isSnapshot := fields.IsSnapshot(values)
-	q.inSnapshot = isSnapshot
+	if q.inSnapshot = isSnapshot; makesEvents {
+		q.lacked = fields.Lacked(values)
+	}
 	at, isTimed := fields.ServerTime(values)
 	if isSnapshot && isTimed {
 		q.replayEnd = max(q.replayEnd, at)
@@ -124,6 +127,14 @@ func (q *query) noteOrigin(input int, values []any, row value.Row) (isOutdated b
 	isOutdated = isTimed && at <= max(q.replayEnd, q.flow.ReplayEnd)
 	q.fromSnapshot = makesEvents && (isSnapshot || isOutdated)
 	return isOutdated
+}
+
+// warnOfNetChanges is called when a new snapshot takes the place of the unread changes of a table.
+func (q *query) warnOfNetChanges() {
+	if q.form == changeform.Changes && q.context != nil {
+		q.context.Logger.Warn("a new snapshot replaces the changes that the job has not read, so a row that has passed several states meanwhile makes one event: " +
+			"before a table is swapped or renamed, or its key is, pause the writers until the table is loaded again")
+	}
 }
 
 // unlessReloadedDelete returns the error of a tuple, or nil if that is the delete of a reloaded table. Its key is invalid, so the query has never had the row.

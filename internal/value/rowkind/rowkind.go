@@ -109,6 +109,9 @@ const (
 	ServerTime = "server_time_ms"
 )
 
+// LackedPrefix and the name of a field are an element of UnchangedColumns while the table has null in place of that field's former values.
+const LackedPrefix = "gstorm.lacked:"
+
 // ReloadOperation is the last field of a spout that loads a table again by difference. It is no column either.
 const ReloadOperation = "reload_operation"
 
