@@ -81,6 +81,7 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 		}
 		table := tableSource(v, spoutOf)
 		if d.Name == "csv" { // SQL sets the option header by what the file has now
+			table.NumbersOrTexts = line.InferredNumbers(v)
 			table.HasHeader = func(path string) (has, isKnown bool) { return hasHeader(path, limits) }
 		}
 		made, unfit := reload.Wrap(v, catalog.Made{Outline: outline, NewSpout: spout}, table)

@@ -31,6 +31,14 @@ func declaredNumbers(v catalog.Values) []string {
 	})
 }
 
+// InferredNumbers returns the fields of CSV that are text in some tables, and numbers in those with decimal commas.
+func InferredNumbers(v catalog.Values) []string {
+	if v.Has("decimal") {
+		return nil
+	}
+	return slices.DeleteFunc(declaredNumbers(v), func(field string) bool { return slices.Contains(v.Texts("numbers"), field) })
+}
+
 // InfersDecimal reports whether ForTable can make a difference.
 func (l Limits) InfersDecimal() bool {
 	return l.table != nil && len(l.table.declared) > 0 && !l.table.options.Has("decimal")

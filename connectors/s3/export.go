@@ -26,7 +26,11 @@ func makeExport(v catalog.Values) (catalog.Made, error) {
 	if err != nil {
 		return made, err
 	}
-	return reload.Wrap(v, made, reload.Source{Once: made.NewSpout, IsDamage: isDamage, InBucket: true})
+	source := reload.Source{Once: made.NewSpout, IsDamage: isDamage, InBucket: true}
+	if v.Text("format") == "csv" {
+		source.NumbersOrTexts = line.InferredNumbers(v)
+	}
+	return reload.Wrap(v, made, source)
 }
 
 // isDamage reports whether a loss is of more than one row.

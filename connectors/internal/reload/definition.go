@@ -45,6 +45,8 @@ type Source struct {
 	IsEmpty func(path string) bool
 	// HasHeader reports whether a file begins with a header. That is only known if it has a valid row. nil: the format has none.
 	HasHeader func(path string) (has, isKnown bool)
+	// NumbersOrTexts has the fields in which one load can have a number where another has its text.
+	NumbersOrTexts []string
 	// IsDamage reports whether an error about the input says that the rest of a file can't be read; nil: none does.
 	IsDamage func(error) bool
 }
@@ -108,6 +110,11 @@ func Wrap(v catalog.Values, made catalog.Made, source Source) (catalog.Made, err
 		}
 		t.key = append(t.key, stream.Fields.Index(field))
 	}
+	for place, field := range stream.Fields {
+		if slices.Contains(source.NumbersOrTexts, field) {
+			t.numbers = append(t.numbers, place)
+		}
+	}
 	t.width = len(stream.Fields)
 	stream.Fields = append(slices.Clone(stream.Fields), rowkind.ReloadOperation)
 	made.Outputs = maps.Clone(made.Outputs)
@@ -124,6 +131,7 @@ type table struct {
 	Source
 	width     int   // the number of the wrapped spout's fields
 	key       []int // the places of the key among them
+	numbers   []int // the places of NumbersOrTexts
 	operation int   // the place of the field by which a record deletes its row; -1: there is none
 	header    header
 	keyNames  []string

@@ -27,9 +27,27 @@ type record struct {
 type encoder struct {
 	key, row []byte
 	values   []any
+	texts    []any
+}
+
+// asTexts returns some values with the texts of Source.NumbersOrTexts, so that neither key nor digest depends on the other rows of a load.
+func (e *encoder) asTexts(t *table, values []any) []any {
+	if t.numbers == nil {
+		return values
+	}
+	e.texts = append(e.texts[:0], values...)
+	for _, place := range t.numbers {
+		if number, isNumber := values[place].(json.Number); isNumber {
+			e.texts[place] = string(number)
+		} else if values[place] == nil {
+			e.texts[place] = ""
+		}
+	}
+	return e.texts
 }
 
 func (e *encoder) encode(t *table, values []any) (r record, err error) {
+	values = e.asTexts(t, values)
 	e.values = e.values[:0]
 	for _, place := range t.key {
 		e.values = append(e.values, values[place])

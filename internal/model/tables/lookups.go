@@ -12,7 +12,7 @@ import (
 // PollsByDefault reports whether a spout reads only the new rows of a database's table, although none of its options asks for that.
 func PollsByDefault(builtin string, options map[string]any) bool {
 	isSet := func(name string) bool { return options[name] != nil }
-	return trait.OfSpout(builtin).Has(trait.ScansIfOnce) && !slices.ContainsFunc([]string{"once", "key", "every", "start", "group"}, isSet)
+	return trait.OfSpout(builtin).Has(trait.ScansIfOnce) && !slices.ContainsFunc([]string{"once", "key", "every", "start"}, isSet)
 }
 
 // staleLookups warns of the joins that look up the rows of such a spout.

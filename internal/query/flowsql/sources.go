@@ -206,13 +206,22 @@ func isOnlyTable(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fields)
 	return len(spout.Outputs) == 0 && !slices.ContainsFunc(t.Tables, readsEvents) && !slices.ContainsFunc(t.Components, subscribes)
 }
 
-// spoutWithDeletes returns the ID of the spout whose tuples a bolt gets through steps of a flow, if that is known to have deletes; otherwise "".
-func spoutWithDeletes(t *gstorm.Topology, bolt string) string {
+// spoutBefore returns the spout whose tuples a bolt gets through steps of a flow; nil: there is none.
+func spoutBefore(t *gstorm.Topology, bolt string) *gstorm.Component {
 	c := t.Component(bolt)
 	for c != nil && len(c.Steps)+len(c.Fused) > 0 && len(c.Inputs) == 1 && c.Config[gstorm.States] == nil {
 		c = t.Component(c.Inputs[0].From)
 	}
 	if c == nil || c.ID == bolt || c.Kind != gstorm.SpoutKind {
+		return nil
+	}
+	return c
+}
+
+// spoutWithDeletes returns the ID of spoutBefore, if that is known to have deletes; otherwise "".
+func spoutWithDeletes(t *gstorm.Topology, bolt string) string {
+	c := spoutBefore(t, bolt)
+	if c == nil {
 		return ""
 	}
 	impl := &c.Implementation

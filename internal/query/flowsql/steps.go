@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/syntax"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
@@ -94,6 +95,9 @@ func (c *script) table(s *gstorm.TableStep) *relation {
 		need(s, events, s.Fields...)
 		if spout := spoutWithDeletes(c.topology, stream.Component); spout != "" && !events.fields().Contains(rowkind.Operation) {
 			c.warn(s, "table misses the deletes of %s, because the steps before it pass no field operation: begin the table at the spout, and put these steps after it", spout)
+		}
+		if spout := spoutBefore(c.topology, stream.Component); spout != nil && tables.PollsByDefault(spout.Implementation.Name, spout.Implementation.Options) {
+			c.warn(s, "table misses the updates and deletes of %s, which reads only new rows: begin the table at the spout, and put the other steps after it. If rows are only added, set its option once to false", spout.ID)
 		}
 		return c.read(s, stream, s.Fields)
 	}

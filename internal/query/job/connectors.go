@@ -96,7 +96,7 @@ func (o options) file(t *syntax.Table) (path, format string) {
 	if path, format = strings.TrimPrefix(o.takeText("path"), "file://"), o.takeText("format"); path == "" {
 		syntax.Fail(t.Name.At, "%s needs the option 'path'", t.Name.Text)
 	}
-	if ending := strings.ToLower(filepath.Ext(fileglob.Uncompressed(path))); format == "" {
+	if ending := strings.ToLower(filepath.Ext(fileglob.Uncompressed(strings.TrimSuffix(path, "*")))); format == "" {
 		if format = "json"; ending == ".csv" || ending == ".tsv" {
 			format = "csv"
 		} else if ending == ".parquet" {
