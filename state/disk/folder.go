@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -59,7 +60,12 @@ func lockDirectory(dir string) (*directory, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := unix.Flock(int(d.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+	err = unix.Flock(int(d.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	if errors.Is(err, unix.EWOULDBLOCK) { // IsInUse may have it for a moment
+		time.Sleep(longestProbe)
+		err = unix.Flock(int(d.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+	}
+	if err != nil {
 		_ = d.lock.Close()
 		if errors.Is(err, unix.EWOULDBLOCK) {
 			return nil, &InUseError{dir}
@@ -67,6 +73,19 @@ func lockDirectory(dir string) (*directory, error) {
 		return nil, &os.PathError{Op: "lock", Path: dir, Err: err}
 	}
 	return d, nil
+}
+
+// longestProbe is for how long IsInUse may hold the lock of a directory.
+const longestProbe = 20 * time.Millisecond
+
+// IsInUse reports whether a process is known to have the state in a directory open.
+func IsInUse(dir string) bool {
+	d, err := openDirectory(dir, os.O_RDONLY)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = d.close() }() // it was only opened
+	return errors.Is(unix.Flock(int(d.lock.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
 // openDirectory opens a directory without a lock. mode is os.O_RDONLY or os.O_RDWR.

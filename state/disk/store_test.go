@@ -110,6 +110,9 @@ func TestFoldersThatCannotBeUsed(t *testing.T) {
 	used := t.TempDir()
 	s := mustOpen(t, used)
 	mustCommit(t, s, 1, put(`["u1"]`, `[1]`))
+	if !IsInUse(used) || IsInUse(t.TempDir()) {
+		t.Error("IsInUse does not tell the open directory from another")
+	}
 	if _, err := Open(used, "carts"); !errors.As(err, new(*InUseError)) {
 		t.Errorf("a folder in use: %v", err)
 	}

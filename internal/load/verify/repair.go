@@ -125,14 +125,25 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		isEqual := output.Tables != nil && !output.Differs()
 		switch {
 		case !isEqual || !v.hasOpenWindows(output.id) || !slices.ContainsFunc(v.plan.Calls(), isShared):
-		case v.plan.Rebuild().Lossy || v.plan.ReachesBeforeRange(output.id): // its state may have what the rebuild would not give
-			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are. If the differences are from an edit of the code that also leads to this table, add --rebuild %s yourself", output.Name))
+		case seemEditedByHand(differing) && (v.plan.Rebuild().Lossy || v.plan.ReachesBeforeRange(output.id)): // its state may have what the rebuild would not give
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are, because at most one row has other values. If you have edited the code that leads to this table, add --rebuild %s yourself", output.Name))
 		default:
-			output.Notes = append(output.Notes, "the repair computes them again, because they have results of the same code")
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
 			others = append(others, output)
 		}
 	}
 	return others
+}
+
+// seemEditedByHand reports whether some outputs have too few rows with other values for an edit of the code to be the likely cause.
+func seemEditedByHand(outputs []*Output) bool {
+	var different int64
+	for _, output := range outputs {
+		for _, table := range output.Tables {
+			different += table.Different
+		}
+	}
+	return different <= 1
 }
 
 // hasEndedInput reports whether the last run has closed its windows, as one with --catch-up does not.

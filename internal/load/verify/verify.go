@@ -114,6 +114,7 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 		}
 		if err == nil {
 			v.noteTotalsOfCode()
+			v.report.IsRunning = disk.IsInUse(dir)
 			v.planRepair()
 		}
 		return err

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/query/job"
+	"github.com/gstorm/gstorm/state/disk"
 )
 
 // runOutput prints the messages of `gstorm run` between runs, and each run's summary. It implements run.Output.
@@ -22,7 +23,7 @@ type runOutput struct {
 	path   string   // of the summary file; "": none
 	file   *os.File // the summary file of the current run; nil: none
 
-	resumes bool // its directory of state is not empty
+	resumes bool // its directory has state
 }
 
 // newRunOutput reads the flags for the summary.
@@ -31,8 +32,7 @@ func (g *group) newRunOutput(c *cli.Context) (*runOutput, error) {
 	if o.form != "text" && o.form != "json" && o.form != "none" {
 		return nil, command.Usagef(c, "--summary is %q, expected text, json or none", o.form)
 	}
-	stored, _ := os.ReadDir(c.String("state")) // the run reports an error
-	o.resumes = len(stored) > 0
+	o.resumes = disk.Has(c.Path("state"))
 	return o, nil
 }
 
