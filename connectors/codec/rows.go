@@ -24,6 +24,7 @@ type Rows struct {
 	values line.Shape
 	lines  line.Cutter
 	of     *Decoder // nil: it has seen the keys already
+	doubt  string
 }
 
 // Read returns the rows of a file or an object in a format of FileOptions. In the format text, each line is a row. The file may be
@@ -52,8 +53,11 @@ func (d *Decoder) ReadLike(name string, from io.Reader, usual func() (*Decoder, 
 		limits, _ = limits.ForTable(ahead.sample())
 		text = io.MultiReader(&ahead.seen, ahead)
 	}
-	return &Rows{d.values, line.Cut(name, text, limits.OfFiles()), d}, nil
+	return &Rows{d.values, line.Cut(name, text, limits.OfFiles()), d, limits.DecimalDoubt()}, nil
 }
+
+// DecimalDoubt returns line.Limits.DecimalDoubt for the file.
+func (r *Rows) DecimalDoubt() string { return r.doubt }
 
 // ForTable returns a decoder with the decimal sign of a file in CSV if its numbers have commas, and otherwise nil.
 func (d *Decoder) ForTable(from io.Reader) *Decoder {

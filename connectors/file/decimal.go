@@ -3,6 +3,7 @@ package file
 import (
 	"context"
 	"io"
+	"log/slog"
 	"math"
 	"os"
 	"slices"
@@ -67,4 +68,15 @@ func (s *spout) DecodeAgain(ctx context.Context, r badrecord.Record) ([][]any, e
 		l = l.ForRecord(r)
 	}
 	return l.DecodeAgain(r, s.shape)
+}
+
+// decimalDoubts logs the first line.Limits.DecimalDoubt of a run. The zero value is ready.
+type decimalDoubts struct{ hasWarned bool }
+
+// check is called with a file that is read from its beginning.
+func (d *decimalDoubts) check(t *tail, log *slog.Logger) {
+	if doubt := t.limits.DecimalDoubt(); doubt != "" && !d.hasWarned {
+		d.hasWarned = true
+		log.Warn(doubt, "file", t.name)
+	}
 }

@@ -51,8 +51,9 @@ type files struct {
 	replaced   forgotten                        // the files whose names others have taken, with --accept-loss
 	keyed      *keyedlog.Check                  // nil: the rows have no key
 	isPlanned  bool                             // keyed knows the files
-	inOrder    []string                         // names, in the order in which they are read
-	found      map[string]*entry                // the files of rotated logs, by their names when the run began
+	doubts     decimalDoubts
+	inOrder    []string          // names, in the order in which they are read
+	found      map[string]*entry // the files of rotated logs, by their names when the run began
 }
 
 // Open implements line.Source.
@@ -299,6 +300,9 @@ func (f *files) open(name string) (*tail, error) {
 			return nil, err
 		}
 		t.sumFrom(nil)
+	}
+	if t.behind.End == 0 {
+		f.doubts.check(t, f.task.Logger)
 	}
 	if wasReplaced := t.behind.End < f.begun[name].Offset && t.behind.Number == 0; wasReplaced {
 		f.replaced.add(name, f.begun[name].Line, f.begun[name].Latest)

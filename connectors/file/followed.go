@@ -51,6 +51,7 @@ type followed struct {
 
 	caseChecked  time.Time // see checkCase
 	warnedOfCase bool
+	doubts       decimalDoubts
 
 	series    map[string]bool // to which a log is known to be rotated, see logname.File
 	doubted   map[string]bool // the other series that a warning has named

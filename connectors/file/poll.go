@@ -404,6 +404,9 @@ func (f *followed) open(s *followedFile, e *entry, at followedPlace) error {
 	if err := t.resume(at.place, limits); err != nil && !errors.Is(err, io.EOF) {
 		return errors.Join(err, t.close())
 	}
+	if at.Offset == 0 {
+		f.doubts.check(t, f.task.Logger)
+	}
 	if t.behind.End < at.Offset {
 		f.forgotten.add(at.Name, at.Line-t.reached().Line, at.Latest)
 	}

@@ -106,14 +106,16 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 		}
 	}
 	extent.GoneUntil = latestOf(r.missing, gone)
-	if hole := latestHole(gone, left); hole != nil {
+	hole, holes := latestHole(gone, left)
+	if extent.HasExpired = holes < len(gone) || len(removed) > 0; hole != nil {
 		extent.Hole, extent.HoleWritten = hole.loss(), time.Unix(0, hole.written()).UnixMilli()
 	}
 	return extent, nil
 }
 
-// latestHole returns the newest file that is gone although an older one with an earlier name is left; nil: there is none. left is sorted by name.
-func latestHole(gone, left []*pastFile) (hole *pastFile) {
+// latestHole returns the newest file that is gone although an older one with an earlier name is left, and how many such files there are.
+// left is sorted by name.
+func latestHole(gone, left []*pastFile) (hole *pastFile, holes int) {
 	oldest := make([]int64, len(left)) // of the files up to each one
 	for i, p := range left {
 		if oldest[i] = cmp.Or(p.written(), math.MaxInt64); i > 0 {
@@ -122,12 +124,14 @@ func latestHole(gone, left []*pastFile) (hole *pastFile) {
 	}
 	for _, p := range gone {
 		before, _ := slices.BinarySearchFunc(left, p.label, func(other *pastFile, label string) int { return cmp.Compare(other.label, label) })
-		isAmid := before > 0 && oldest[before-1] <= p.written()
-		if isAmid && (hole == nil || p.written() > hole.written()) {
+		if isAmid := before > 0 && oldest[before-1] <= p.written(); !isAmid {
+			continue
+		}
+		if holes++; hole == nil || p.written() > hole.written() {
 			hole = p
 		}
 	}
-	return hole
+	return hole, holes
 }
 
 // written returns the modification time that a file had when it was read, in nanoseconds since 1970; 0: it is not known.

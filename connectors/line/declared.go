@@ -51,6 +51,37 @@ func (l Limits) ForTable(from io.Reader) (_ Limits, commas bool) {
 		return l, false
 	}
 	s, separator := l.firstCells(from)
+	l, commas = l.forSample(s, separator)
+	if l.doubtful = ""; separator == ";" && l.table.inferredFor == "" {
+		l.doubtful = s.ambiguousCell()
+	}
+	return l, commas
+}
+
+// DecimalDoubt returns a warning if ForTable has found numbers such as 1.200 and no decimal sign, in a table whose semicolons suggest
+// decimal commas; otherwise "".
+func (l Limits) DecimalDoubt() string {
+	if l.doubtful == "" {
+		return ""
+	}
+	return "a table has the number " + l.doubtful + " and shows no decimal sign, so a point counts as one, and a comma is invalid: set the option decimal to comma or point"
+}
+
+// ambiguousCell returns a cell such as 1.200 if the sample shows no decimal sign; otherwise "".
+func (s *Sample) ambiguousCell() string {
+	for _, column := range s.Columns {
+		if i := slices.IndexFunc(s.Cells[column], ambiguousNumber.MatchString); i >= 0 {
+			probe := Sample{Columns: s.Columns, Cells: s.Cells}
+			if probe.findNumbers(); probe.Decimal == "" {
+				return s.Cells[column][i]
+			}
+		}
+	}
+	return ""
+}
+
+// forSample is ForTable for the first cells of a table.
+func (l Limits) forSample(s *Sample, separator string) (_ Limits, commas bool) {
 	hasComma := func(column string) bool {
 		return slices.ContainsFunc(s.Cells[column], func(cell string) bool { return strings.Contains(cell, ",") || strings.Count(cell, ".") == 2 })
 	}
@@ -82,9 +113,7 @@ var ambiguousNumber = regexp.MustCompile(`^\D*\d{1,3}[.,]\d{3}\D*$`)
 // IsAmbiguous reports whether the first rows of a table have a number such as 1.200, and show no decimal sign. InfersDecimal must hold.
 func (l Limits) IsAmbiguous(from io.Reader) bool {
 	s, _ := l.firstCells(from)
-	s.findNumbers()
-	isInDoubt := func(column string) bool { return slices.ContainsFunc(s.Cells[column], ambiguousNumber.MatchString) }
-	return s.Decimal == "" && slices.ContainsFunc(s.Columns, isInDoubt)
+	return s.ambiguousCell() != ""
 }
 
 // ForRecord is ForTable for the row of a dead letter.

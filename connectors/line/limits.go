@@ -34,6 +34,7 @@ const (
 
 // Limits configure how lines are read.
 type Limits struct {
+	doubtful string // see DecimalDoubt
 	longest  int    // maximum length in bytes
 	onLong   string // the option long_lines
 	encoding textfile.Encoding

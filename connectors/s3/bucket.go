@@ -75,8 +75,10 @@ type bucket struct {
 	warned     []string        // fields that an object lacks
 	unverified bool            // ledger.Findings.Unverified was logged
 
-	overwritten []overwrites    // not yet reported
-	keyed       *keyedlog.Check // nil: the rows have no key
+	overwritten []overwrites     // not yet reported
+	hasDoubted  bool             // see warnOfDecimalDoubt
+	times       map[string]int64 // see timed
+	keyed       *keyedlog.Check  // nil: the rows have no key
 
 	mu       sync.Mutex // guards all below
 	handled  broker.Sequence[position]
@@ -297,6 +299,7 @@ func (b *bucket) enter(ctx context.Context) error {
 		return explain(err)
 	}
 	if b.rows = opened; b.last.End == 0 {
+		b.warnOfDecimalDoubt()
 		return nil
 	}
 	if err := b.checkVersion(ctx); err != nil { // after the download has begun, so that no overwrite comes between

@@ -48,3 +48,11 @@ func (b *bucket) decoderOf(ctx context.Context, name string) (*codec.Decoder, er
 	}
 	return decoder, err
 }
+
+// warnOfDecimalDoubt names the first object of a run whose numbers may be misread.
+func (b *bucket) warnOfDecimalDoubt() {
+	if text, isText := b.rows.(*codec.Rows); isText && text.DecimalDoubt() != "" && !b.hasDoubted {
+		b.hasDoubted = true
+		b.task.Logger.Warn(text.DecimalDoubt(), "object", b.last.Object)
+	}
+}

@@ -27,14 +27,15 @@ func checkOf(v catalog.Values) *keyedlog.Check {
 }
 
 // timed returns a lister that notes the times of its objects for planKeyed.
-func (b *bucket) timed(list ledger.Lister, times map[string]int64) ledger.Lister {
+func (b *bucket) timed(list ledger.Lister) ledger.Lister {
 	if b.keyed == nil {
 		return list
 	}
+	b.times = map[string]int64{}
 	return func(after string) iter.Seq2[ledger.Object, error] {
 		return func(yield func(ledger.Object, error) bool) {
 			for o, err := range list(after) {
-				if times[o.Name] = o.Modified; !yield(o, err) {
+				if b.times[o.Name] = o.Modified; !yield(o, err) {
 					return
 				}
 			}
@@ -43,14 +44,15 @@ func (b *bucket) timed(list ledger.Lister, times map[string]int64) ledger.Lister
 }
 
 // planKeyed tells the check which objects are next.
-func (b *bucket) planKeyed(times map[string]int64) {
+func (b *bucket) planKeyed() {
 	var unread []keyedlog.File
 	for _, o := range b.listed {
-		if at, isKnown := times[o.Name]; isKnown {
+		if at, isKnown := b.times[o.Name]; isKnown {
 			unread = append(unread, keyedlog.File{Name: o.Name, Modified: time.UnixMilli(at)})
 		}
 	}
 	b.keyed.Plan(unread)
+	b.times = nil
 }
 
 // checkOrder passes a row of the open object to the check.

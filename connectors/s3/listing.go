@@ -93,15 +93,13 @@ func (b *bucket) list(ctx context.Context) error {
 	}
 	for {
 		poller := b.poller // nothing changes before the last request has succeeded
-		times := map[string]int64{}
-		read, found, done, err := poller.List(b.last.read, b.timed(b.objects(ctx), times))
+		read, found, done, err := poller.List(b.last.read, b.timed(b.objects(ctx)))
 		if err != nil {
 			return explainOrder(err)
 		}
 		if err := b.enqueue(ctx, read.Pending()); err != nil {
 			return err
 		}
-		b.planKeyed(times)
 		b.poller, b.last, b.changed = poller, b.last.with(read), b.changed || found.Changed
 		if err := b.report(found); err != nil || done || len(b.listed) > 0 {
 			return err
@@ -127,6 +125,7 @@ func (b *bucket) enqueue(ctx context.Context, objects []ledger.Pending) error {
 		b.bounds = bounds
 	}
 	b.listed = objects
+	b.planKeyed()
 	return nil
 }
 

@@ -105,7 +105,7 @@ func (b *bucket) findPast(ctx context.Context) (gaps []string, err error) {
 
 // listPast calls each for the objects of the cut after the position until it returns false, and returns the number of calls.
 func (b *bucket) listPast(ctx context.Context, each func(ledger.Pending) bool) (calls int64, err error) {
-	for o, err := range upTo(b.replay.cut.highest, b.objects(ctx))(b.last.Object) {
+	for o, err := range upTo(b.replay.cut.highest, b.timed(b.objects(ctx)))(b.last.Object) {
 		if err != nil {
 			return 0, err
 		}

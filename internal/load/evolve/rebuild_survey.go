@@ -99,6 +99,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(extent.Removed)))
 			// GoneUntil lacks the files that were only renamed.
 			missing.until, missing.isUndated = max(missing.until, extent.GoneUntil), true
+			missing.alsoExpired = missing.alsoExpired || extent.Hole != "" && extent.HasExpired
 			shouldNeverHaveCounted := p.accepted.Has(consent.Deletes) && p.since == "" // rows before a range still stem from them
 			if !shouldNeverHaveCounted {
 				find(p.described.Parts, spout).Lacks = "it was reset without some files that it had read"
@@ -150,6 +151,7 @@ type gaps struct {
 	present   int64 // the time that the input has reached, or else that of the checkpoint
 
 	hole        string // advice about history.Extent.Hole; "": there is none
+	alsoExpired bool   // the oldest files are gone too, and should keep their rows
 	holeWritten int64  // history.Extent.HoleWritten, if until does not cover that part
 }
 
@@ -160,6 +162,10 @@ func (g *gaps) noteHole(spout string, extent history.Extent) {
 	}
 	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, add %s,%s %s",
 		extent.Hole, consent.Gaps.Flag(), consent.Deletes, flag(Reset, spout))
+	if extent.HasExpired {
+		g.hole += " and a --since after the files that have expired"
+		g.alsoExpired = true
+	}
 	if extent.GoneUntil == 0 {
 		g.holeWritten = max(g.holeWritten, extent.HoleWritten)
 	}
@@ -196,6 +202,10 @@ func (p *Plan) guardAgainst(missing gaps) {
 			p.limitDeletes(exit, r, missing)
 		}
 	}
+	if deletesAll := p.accepted.Has(consent.Deletes) && p.since == ""; deletesAll && missing.alsoExpired && canLimit {
+		p.Refusals = append(p.Refusals, fmt.Sprintf("%s would delete the rows of the files that have expired, and not only those of the file that was removed among the others: "+
+			"add a --since after the expired ones, or before them to delete their rows too", consent.Deletes.Flag()))
+	}
 	advice := ""
 	switch {
 	case isAfterGaps && missing.end() > 0:
@@ -207,11 +217,11 @@ func (p *Plan) guardAgainst(missing gaps) {
 		return
 	case missing.hasEdits:
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
+	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
 	case canLimit && missing.until > 0 && p.lacksOpenRows(missing):
 		advice = ". No --since avoids that, because rows that are still open have lost input: restore it, or leave their table out of the rebuild"
 	case canLimit && missing.until > 0:
 		advice = ". --since " + p.firstSince(missing) + ", or a later time, leaves the rows before it as they are"
-	case missing.holeWritten > 0:
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	}

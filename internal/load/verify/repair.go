@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/rowdiff"
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/value/trait"
@@ -49,7 +50,10 @@ func (v *verification) planRepair() {
 			output.Notes = append(output.Notes, "the repair writes all rows again, and deletes no extra row")
 		default:
 			v.keepGonePart(output)
-			v.keepLastRange(output)
+			if v.keepLastRange(output); v.differsOnlyEarlier(output) {
+				output.Notes = append(output.Notes, "no repair is offered, because all its differences are before "+output.reliableFrom)
+				continue
+			}
 			rebuilt = append(rebuilt, output)
 		}
 		if !isKeyed {
@@ -86,6 +90,27 @@ func (v *verification) keepLastRange(output *Output) {
 		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. "+
 			"Verify with that flag to leave them out, or with an earlier time for a repair that includes them, as after the restore of a backup", since))
 	}
+}
+
+// differsOnlyEarlier reports whether the examples of an output are all its differences, and its repair would begin after them.
+func (v *verification) differsOnlyEarlier(output *Output) bool {
+	from, isLimited := timerange.TimeOf(output.reliableFrom)
+	exits := v.plan.Rebuild().Exits
+	i := slices.IndexFunc(exits, func(e plan.Exit) bool { return e.To == output.id && e.Range != nil })
+	if !isLimited || i < 0 {
+		return false
+	}
+	mayBeRepaired := func(e rowdiff.Example) bool {
+		text := e.Key[exits[i].Range.Field]
+		if text == nil {
+			return true
+		}
+		at, isTime := timerange.TimeOf(*text)
+		return !isTime || at >= from
+	}
+	return !slices.ContainsFunc(output.Tables, func(t rowdiff.Table) bool {
+		return int64(len(t.Examples)) < t.Missing+t.Extra+t.Different || slices.ContainsFunc(t.Examples, mayBeRepaired)
+	})
 }
 
 // repairFrom raises reliableFrom to a time, and reports whether that was later.

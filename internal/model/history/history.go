@@ -35,6 +35,8 @@ type Extent struct {
 	// HoleWritten is when that part was last written, in milliseconds since 1970.
 	Hole        string
 	HoleWritten int64
+	// HasExpired says that some of these parts are older than all that is left.
+	HasExpired bool
 	// Removed has a clause for each file that a spout would not read after a reset, not even in an edited version.
 	Removed []string
 	// Snapshot says that the source has the current rows of a table in place of its changes.
