@@ -263,7 +263,9 @@ func (c *changes) send(at offset, what change) {
 		m.Data = what.row.json(c.values.Bool(convert.TagOption))
 	}
 	if at.Source != nil {
-		c.transition.Take(c.values, at.Source.Reloads.Lacked(what.operation, what.copied), &m)
+		if edit := at.Source.Reloads.EditOf(what.operation, what.copied); edit.Lacked != nil {
+			c.transition.Take(c.values, edit, what.row.names, &m)
+		}
 	}
 	c.messages = append(c.messages, m)
 }

@@ -147,7 +147,7 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	for _, t := range again {
 		renewed = append(renewed, c.listed[t])
 	}
-	next.Reloads = reloads.Lacking(source.Scope.LackedFields(c.values))
+	next.Reloads = reloads.After(source.Scope.Edit(c.values))
 	c.widensTable = c.widensTable || source.Scope.WidensTable(c.values)
 	next.Scope = source.Scope.Next(c.task, c.values, renewed)
 	at := *c.sent

@@ -80,7 +80,7 @@ func (c *changes) describe(ctx context.Context, m *pglogrepl.RelationMessage) (p
 // laterDefaults returns the fields of a query's table that were added after the changes of p, with the constant that all rows got then.
 // The catalog has it as an array of one element, until the table is rewritten.
 func (c *changes) laterDefaults(ctx context.Context, p *published) (r record, _ error) {
-	lacked := c.source.Reloads.Lacked(broker.Update, false)
+	lacked := c.source.Reloads.EditOf(broker.Update, false).Lacked
 	for _, own := range p.root.columns {
 		if !slices.Contains(lacked, own.name) || slices.Contains(namesOf(p.columns), own.name) {
 			continue

@@ -23,6 +23,7 @@ type record struct {
 	unchanged []string // columns whose long values were not sent
 	// reselected says that values has the unchanged ones too, as they were when the change was read.
 	reselected bool
+	defaults   int // how many of the columns the server has not sent; see laterDefaults
 }
 
 // value returns the text of a column. has is false if it was not sent.
@@ -87,6 +88,7 @@ func (p *published) record(row, old *pglogrepl.TupleData) (r record) {
 		}
 	}
 	r.columns, r.values = append(r.columns, p.defaults.columns...), append(r.values, p.defaults.values...)
+	r.defaults = len(p.defaults.columns)
 	return r
 }
 
@@ -228,7 +230,9 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 		m.Values = make([]any, len(c.values.Texts("fields")))
 	}
 	if c.replay == nil {
-		c.transition.Take(c.values, c.source.Reloads.Lacked(operation, at.copied), &m)
+		if edit := c.source.Reloads.EditOf(operation, at.copied); edit.Lacked != nil {
+			c.transition.Take(c.values, edit, namesOf(row.columns[:len(row.columns)-row.defaults]), &m)
+		}
 	}
 	c.sent = at
 	c.progress.receive(at, false)

@@ -136,7 +136,7 @@ func (c *changes) resume(ctx context.Context) error {
 		}
 	}
 	capture.WarnOfNamesakes(c.task, c.tables, bareName)
-	next.Reloads = next.Reloads.Lacking(c.source.Scope.LackedFields(c.values))
+	next.Reloads = next.Reloads.After(c.source.Scope.Edit(c.values))
 	next.Scope = c.source.Scope.Next(c.task, c.values, renewed)
 	next.Unpadded = c.source.Unpadded || len(renewed) == len(c.tables) // the new snapshots remove the padded keys
 	c.source, c.unannounced = &next, nil

@@ -169,9 +169,12 @@ func TestAFieldThatIsAddedToAJobHasItsOldValues(t *testing.T) {
 }
 
 func TestABackfillMakesNoEvents(t *testing.T) {
-	harness.Slow(t, "ten seconds")
-	for _, kind := range []string{postgres, mysql} {
-		t.Run(kind, func(t *testing.T) {
+	harness.Slow(t, "twenty seconds")
+	for _, c := range []struct{ kind, column, python, paid string }{
+		{postgres, "INT", "int", "1"}, {mysql, "INT", "int", "1"}, {postgres, "TEXT", "str", "'settled'"}, {mysql, "TEXT", "str", "'settled'"},
+	} {
+		kind := c.kind
+		t.Run(kind+"/"+c.column, func(t *testing.T) {
 			s, path := newShop(t, startServer(t, kind), nil), filepath.Join(t.TempDir(), "sent")
 			notified := func() []string {
 				text, _ := os.ReadFile(path) // it may not exist yet
@@ -189,14 +192,14 @@ func TestABackfillMakesNoEvents(t *testing.T) {
 			s.until(pay("status", "'paid'"))
 			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
 			<-s.copy.ended
-			s.run(s.source, "ALTER TABLE orders ADD stage INT DEFAULT 0; UPDATE orders SET stage = 1, quantity = 5; ALTER TABLE orders DROP status")
+			s.run(s.source, fmt.Sprintf("ALTER TABLE orders ADD stage %s; UPDATE orders SET stage = %s, quantity = 5; ALTER TABLE orders DROP status", c.column, c.paid))
 			must(t, os.Remove(path))
-			must(t, os.WriteFile(s.copy.file, []byte(strings.NewReplacer(`"status": str`, `"stage": int`, `["status"] == "paid"`, `["stage"] == 1`).Replace(job)), 0o600))
+			must(t, os.WriteFile(s.copy.file, []byte(strings.NewReplacer(`"status": str`, `"stage": `+c.python, `["status"] == "paid"`, `["stage"] == `+c.paid).Replace(job)), 0o600))
 			s.copy.start(false)
 			<-s.copy.ended
 			s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
 			s.copy.start(false)
-			s.until(pay("stage", "1"))
+			s.until(pay("stage", c.paid))
 			if slices.ContainsFunc(notified(), func(id string) bool { return len(id) < len("1000") }) {
 				t.Errorf("orders that were paid before have events: %v", notified())
 			}

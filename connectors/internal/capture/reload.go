@@ -63,8 +63,7 @@ type Reload struct {
 	ID    string `json:"id,omitempty"`    // of its mark and sweep; "": it is a refresh
 	Begun bool   `json:"begun,omitempty"` // rowkind.MarkRows was emitted
 	First bool   `json:"first,omitempty"` // the consumers have never had all of its rows and columns, so its rows are no events
-	// Lacked has the fields that they lack until then; see Transition.
-	Lacked []string `json:"lacked,omitempty"`
+	Edit
 }
 
 func (r Reload) awaitsMark() bool { return r.ID != "" && !r.Begun }
@@ -107,7 +106,7 @@ func (r Reloads) Start(table string, sweeps, isFirst bool) Reloads {
 	next := Reload{Table: table, First: isFirst}
 	unfinished, has := r.of(table)
 	if has {
-		next.First, next.Lacked = unfinished.First, unfinished.Lacked
+		next.First, next.Edit = unfinished.First, unfinished.Edit
 	}
 	if sweeps || unfinished.ID != "" {
 		next.ID = rand.Text()
@@ -115,24 +114,26 @@ func (r Reloads) Start(table string, sweeps, isFirst bool) Reloads {
 	return append(r.Without(table), next)
 }
 
-// Lacking returns the reloads with more fields in each Reload.Lacked. Their rows are no events then.
-func (r Reloads) Lacking(fields []string) Reloads {
-	if len(fields) == 0 {
+// After returns the reloads that follow an edit of the job. If that has new fields, their rows are no events.
+func (r Reloads) After(edit Edit) Reloads {
+	if len(edit.Lacked) == 0 {
 		return r
 	}
 	next := slices.Clone(r)
 	for i := range next {
-		next[i].First, next[i].Lacked = true, slices.Concat(next[i].Lacked, without(fields, next[i].Lacked))
+		earlier := next[i].Edit
+		next[i].First = true
+		next[i].Edit = Edit{slices.Concat(earlier.Lacked, without(edit.Lacked, earlier.Lacked)), slices.Concat(earlier.Removed, edit.Removed)}
 	}
 	return next
 }
 
-// Lacked returns Reload.Lacked for a tuple with some operation; nil: it is no change of a row, or nothing is lacked. A spout that feeds a query has one table.
-func (r Reloads) Lacked(operation string, isOfSnapshot bool) []string {
+// EditOf returns the edit that concerns a tuple with some operation; the zero value if it is no change of a row. A spout that feeds a query has one table.
+func (r Reloads) EditOf(operation string, isOfSnapshot bool) Edit {
 	if len(r) == 0 || isOfSnapshot || HasNoRow(operation) {
-		return nil
+		return Edit{}
 	}
-	return r[0].Lacked
+	return r[0].Edit
 }
 
 // Without returns the reloads of the other tables.

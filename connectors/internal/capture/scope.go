@@ -46,12 +46,23 @@ func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []str
 	return next
 }
 
-// WidensTable reports whether LackedFields has any.
-func (s Scope) WidensTable(v catalog.Values) bool { return len(s.LackedFields(v)) > 0 }
+// Edit says how the fields of a query's table have changed since it was loaded; see Transition.
+type Edit struct {
+	Lacked  []string `json:"lacked,omitempty"` // they are new, or have other types
+	Removed []string `json:"removed,omitempty"`
+}
 
-// LackedFields returns the fields that are new or have other types, if a spout with some options feeds a table of a query. That table has null
+// Edit returns that of a spout with some options.
+func (s Scope) Edit(v catalog.Values) Edit {
+	return Edit{s.lackedFields(v), without(s.Fields, v.Texts("fields"))}
+}
+
+// WidensTable reports whether Edit has lacked fields.
+func (s Scope) WidensTable(v catalog.Values) bool { return len(s.lackedFields(v)) > 0 }
+
+// lackedFields returns the fields that are new or have other types, if a spout with some options feeds a table of a query. That table has null
 // for them, so the rows of a refresh would differ from it although nothing has happened.
-func (s Scope) LackedFields(v catalog.Values) []string {
+func (s Scope) lackedFields(v catalog.Values) []string {
 	if !FeedsTable(v) {
 		return nil
 	}

@@ -28,15 +28,11 @@ type Transition struct {
 	keys    []string
 }
 
-// Take notes a change of a table if its consumers lack any fields. In those fields it replaces the values that do not have their present types
+// Take notes a change of a table whose consumers lack some fields. In those fields it replaces the values that do not have their present types
 // by null. Otherwise the whole change would be refused, although its event may not depend on them.
-func (t *Transition) Take(v catalog.Values, lacked []string, m *broker.Message) {
-	if len(lacked) > 0 {
-		t.take(v, lacked, m)
-	}
-}
-
-func (t *Transition) take(v catalog.Values, lacked []string, m *broker.Message) {
+// columns are all that the server has logged with the change.
+func (t *Transition) Take(v catalog.Values, edit Edit, columns []string, m *broker.Message) {
+	lacked := edit.Lacked
 	fields, row := v.Texts("fields"), map[string]any{}
 	if m.Values == nil {
 		decoder := json.NewDecoder(bytes.NewReader(m.Data))
@@ -48,7 +44,7 @@ func (t *Transition) take(v catalog.Values, lacked []string, m *broker.Message) 
 		row[fields[i]] = value
 	}
 	t.note(v, lacked, row)
-	markLacked(v, lacked, m)
+	markLacked(v, edit, columns, m)
 	types, hasMisfit := typed.InOption(v[gstorm.TypesOption]), false
 	for _, field := range lacked {
 		if _, err := typed.Convert(row[field], new(typed.Of(types, field)), typed.Form{Builtin: true}); err != nil {
@@ -62,15 +58,20 @@ func (t *Transition) take(v catalog.Values, lacked []string, m *broker.Message) 
 }
 
 // markLacked tells the query for which fields its old row says nothing.
-func markLacked(v catalog.Values, lacked []string, m *broker.Message) {
+func markLacked(v catalog.Values, edit Edit, columns []string, m *broker.Message) {
 	place := slices.Index(v.Texts("metadata"), rowkind.UnchangedColumns)
 	if place < 0 || place >= len(m.Extra) {
 		return
 	}
 	names, _ := m.Extra[place].([]any)
 	names = slices.Clone(names)
-	for _, field := range lacked {
-		names = append(names, rowkind.LackedPrefix+field)
+	hasRemovedColumn := slices.ContainsFunc(edit.Removed, func(field string) bool { return slices.Contains(columns, field) })
+	for _, field := range edit.Lacked {
+		prefix := rowkind.LackedPrefix
+		if isNoRename := hasRemovedColumn && slices.Contains(columns, field); isNoRename {
+			prefix = rowkind.ReplacedPrefix
+		}
+		names = append(names, prefix+field)
 	}
 	m.Extra = slices.Clone(m.Extra) // messages can share it
 	m.Extra[place] = names

@@ -69,16 +69,18 @@ func (f Fields) Unchanged(values []any, columns func() []string, isOutdated bool
 	return places
 }
 
-// Lacked returns the fields that the values of a tuple name by rowkind.LackedPrefix.
-func (f Fields) Lacked(values []any) (fields []string) {
+// Lacked returns the fields that the values of a tuple name by rowkind.LackedPrefix and by rowkind.ReplacedPrefix.
+func (f Fields) Lacked(values []any) (lacked, replaced []string) {
 	names, _ := valueAt(values, f.unchanged).([]any)
 	for _, name := range names {
 		text, _ := name.(string)
 		if field, isLacked := strings.CutPrefix(text, rowkind.LackedPrefix); isLacked {
-			fields = append(fields, strings.Clone(field))
+			lacked = append(lacked, strings.Clone(field))
+		} else if field, isReplaced := strings.CutPrefix(text, rowkind.ReplacedPrefix); isReplaced {
+			replaced = append(replaced, strings.Clone(field))
 		}
 	}
-	return fields
+	return lacked, replaced
 }
 
 // valueAt returns nil for a place that the values lack, as those of an older dead letter may.

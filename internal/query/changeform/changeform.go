@@ -59,6 +59,8 @@ type Writer struct {
 	// Lacked has the columns whose former values are not known where they are null, as after a migration. They count as unchanged, or its
 	// backfill would make an event for each row.
 	Lacked []string
+	// Replaced is Lacked for columns whose former values are those of another column.
+	Replaced []string
 }
 
 // Write emits the tuples for the changes of one step, the deletes first.
@@ -109,10 +111,13 @@ func (w *Writer) pair(changes []operator.Change) []update {
 }
 
 func (w *Writer) fillLacked(updates []update) {
-	for _, name := range w.Lacked {
+	for _, name := range slices.Concat(w.Lacked, w.Replaced) {
 		column := slices.IndexFunc(w.Columns, func(c value.Field) bool { return c.Name == name })
 		for i, u := range updates {
-			if isUpdate := u.before != nil && u.after != nil; isUpdate && column >= 0 && u.before[column] == nil {
+			if isUpdate := u.before != nil && u.after != nil; !isUpdate || column < 0 {
+				continue
+			}
+			if u.before[column] == nil || slices.Contains(w.Replaced, name) {
 				updates[i].before = slices.Clone(u.before)
 				updates[i].before[column] = u.after[column]
 			}

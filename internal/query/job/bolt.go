@@ -225,15 +225,15 @@ type query struct {
 	source    *gstorm.Source // of the last tuple
 	input     int            // its number; -1: it is none of the query's
 
-	context      *gstorm.TaskContext
-	numbers      numberWatch
-	offsets      offsetWatch
-	form         changeform.Form
-	isOfFlow     bool     // its statements are those of a flow over tables
-	lacked       []string // see changeform.Writer.Lacked
-	keepsDeleted bool     // the log says that the result keeps rows which a reloaded table has deleted
-	inSnapshot   bool     // the last tuple of a captured table is in a snapshot
-	fromSnapshot bool     // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
+	context          *gstorm.TaskContext
+	numbers          numberWatch
+	offsets          offsetWatch
+	form             changeform.Form
+	isOfFlow         bool     // its statements are those of a flow over tables
+	lacked, replaced []string // see changeform.Writer
+	keepsDeleted     bool     // the log says that the result keeps rows which a reloaded table has deleted
+	inSnapshot       bool     // the last tuple of a captured table is in a snapshot
+	fromSnapshot     bool     // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow

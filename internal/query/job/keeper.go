@@ -305,7 +305,7 @@ func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64,
 			k.leftOut = true
 			k.logSnapshot()
 		}
-		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot, Lacked: k.lacked}
+		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot, Lacked: k.lacked, Replaced: k.replaced}
 		writer.Write(changes, func(values []any, deletes bool) { emit(at, values, deletes) })
 		return
 	}

@@ -115,7 +115,7 @@ func (q *query) noteOrigin(input int, values []any, row value.Row) (isOutdated b
 	}
 	isSnapshot := fields.IsSnapshot(values)
 	if q.inSnapshot = isSnapshot; makesEvents {
-		q.lacked = fields.Lacked(values)
+		q.lacked, q.replaced = fields.Lacked(values)
 	}
 	at, isTimed := fields.ServerTime(values)
 	if isSnapshot && isTimed {

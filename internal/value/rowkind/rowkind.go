@@ -109,8 +109,11 @@ const (
 	ServerTime = "server_time_ms"
 )
 
-// LackedPrefix and the name of a field are an element of UnchangedColumns while the table has null in place of that field's former values.
-const LackedPrefix = "gstorm.lacked:"
+// One of these and the name of a field are an element of UnchangedColumns while a table lacks the former values of that field.
+const (
+	LackedPrefix   = "gstorm.lacked:"   // the table has null for it, unless its column was renamed
+	ReplacedPrefix = "gstorm.replaced:" // the table may have the values of the column that it has replaced
+)
 
 // ReloadOperation is the last field of a spout that loads a table again by difference. It is no column either.
 const ReloadOperation = "reload_operation"
