@@ -200,8 +200,9 @@ func (p *pastFile) asCopyIn(e *entry) (sought *pastFile, mayBeCopy bool) {
 	if !hasOnlyChecksums || e.name == p.Name {
 		return p, false
 	}
-	isRotated := logname.IsLog(p.Name) && e.hasRotatedName() && e.isCopyOf(p.Name) || hasCompressedName(e.name) && logname.Unrotated(e.name) == p.Name
-	if !isRotated {
+	isRotated := logname.IsLog(p.Name) && e.hasRotatedName() && e.isCopyOf(p.Name)
+	isCompressed := hasCompressedName(e.name) && logname.Unrotated(e.name) == p.Name
+	if !isRotated && !isCompressed {
 		return p, false
 	}
 	sought = new(*p)

@@ -71,7 +71,8 @@ func (s Scope) lackedFields(v catalog.Values) []string {
 		was, hadType := s.Types[field]
 		now, hasType := types[field]
 		isNew := len(s.Fields) > 0 && !slices.Contains(s.Fields, field)
-		return !isNew && (!hadType || !hasType || was == now)
+		isRetyped := hadType && hasType && was != now
+		return !isNew && !isRetyped
 	})
 }
 
