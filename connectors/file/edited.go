@@ -98,6 +98,11 @@ func (f *followed) warnOfReusedName(e *entry, displaced []*followedFile) {
 	if isReused := slices.ContainsFunc(displaced, hadItsName) || slices.ContainsFunc(f.gone.files, hadItsName); !isReused || !f.isUpload(e) {
 		return
 	}
+	if f.keyed != nil {
+		f.task.Logger.Warn("a file has the name of one that was read, and other content: its rows replace those with their keys, and the rows that it lacks are not deleted. "+
+			"To have them deleted, set the option reload to true, and keep all files", slog.String("file", e.name))
+		return
+	}
 	f.task.Logger.Warn("a file has the name of one that was read, and other content, so its rows are added to those. If it is a log that was rotated to another directory, "+
 		"add a pattern for that to the option path, because the former file may have more lines. If it corrects an upload, "+repairAdvice, slog.String("file", e.name))
 }

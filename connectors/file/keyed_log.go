@@ -138,7 +138,8 @@ func (f *files) explainChange(name string, err error) error {
 	case slices.Equal(f.patterns, []string{name}):
 		return nil
 	}
-	return history.Changed(fmt.Errorf("%w. This table has a key, so you can also give the corrected file a new name that sorts last: its rows then replace the former ones, and none is deleted", changed.Cause))
+	return history.Changed(fmt.Errorf("%w. This table has a key, so you can also give the corrected file a new name that sorts last: its rows then replace the former ones, and none is deleted. "+
+		"With the option reload set to true, corrections need no step of yours, but no file may be archived", changed.Cause))
 }
 
 // logReplacement says that the only file of a log of changes is read from its beginning. Lines of JSON are often a log that was rotated out of reach.

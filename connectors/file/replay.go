@@ -107,24 +107,32 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	}
 	extent.GoneUntil = latestOf(r.missing, gone)
 	hole, holes := latestHole(gone, left)
+	if hasWildTime := hole == nil && 0 < extent.Latest && extent.Latest < extent.GoneUntil; hasWildTime { // old files are not later than all others
+		extent.GoneUntil = 0
+	}
 	if extent.HasExpired = holes < len(gone) || len(removed) > 0; hole != nil {
 		extent.Hole, extent.HoleWritten = hole.loss(), time.Unix(0, hole.written()).UnixMilli()
 	}
 	return extent, nil
 }
 
-// latestHole returns the newest file that is gone although an older one with an earlier name is left, and how many such files there are.
-// left is sorted by name.
+// latestHole returns the newest file that is gone although an older one is left, by its name and time or by its event times, and how many
+// such files there are. left is sorted by name.
 func latestHole(gone, left []*pastFile) (hole *pastFile, holes int) {
-	oldest := make([]int64, len(left)) // of the files up to each one
+	const day = 24 * 60 * 60 * 1000
+	earliest, latest := int64(math.MaxInt64-day), int64(0) // of the latest event times
+	oldest := make([]int64, len(left))                     // of the files up to each one
 	for i, p := range left {
+		earliest, latest = min(earliest, cmp.Or(p.Latest, earliest)), max(latest, p.Latest)
 		if oldest[i] = cmp.Or(p.written(), math.MaxInt64); i > 0 {
 			oldest[i] = min(oldest[i], oldest[i-1])
 		}
 	}
 	for _, p := range gone {
 		before, _ := slices.BinarySearchFunc(left, p.label, func(other *pastFile, label string) int { return cmp.Compare(other.label, label) })
-		if isAmid := before > 0 && oldest[before-1] <= p.written(); !isAmid {
+		followsOlder := before > 0 && oldest[before-1] <= p.written()
+		hasLaterRows := earliest+day < p.Latest && p.Latest <= latest
+		if !followsOlder && !hasLaterRows {
 			continue
 		}
 		if holes++; hole == nil || p.written() > hole.written() {

@@ -199,7 +199,7 @@ func (s *nativeSpout) prepareRepair(ctx context.Context, err error) error {
 	if isChecked := s.Component.ReloadsByDifference() || strings.Contains(flags, "--rebuild"); isChecked { // its plan refuses if files are gone
 		return fmt.Errorf("%w. To compute the results again from what the source has now, add %s", err, flags)
 	}
-	return fmt.Errorf("%w. To compute the results again from what the source has now, without files that were archived or deleted, add %s", err, flags)
+	return fmt.Errorf("%w. To compute the results again from what the source has now, restore the files that were archived or deleted, and add %s", err, flags)
 }
 
 // warnOfVolatileData warns if the spout acks messages to a server although their effects are only in memory.

@@ -99,7 +99,8 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(extent.Removed)))
 			// GoneUntil lacks the files that were only renamed.
 			missing.until, missing.isUndated = max(missing.until, extent.GoneUntil), true
-			missing.alsoExpired = missing.alsoExpired || extent.Hole != "" && extent.HasExpired
+			missing.present = max(missing.present, extent.Latest)
+			missing.noteHole(spout, extent)
 			shouldNeverHaveCounted := p.accepted.Has(consent.Deletes) && p.since == "" // rows before a range still stem from them
 			if !shouldNeverHaveCounted {
 				find(p.described.Parts, spout).Lacks = "it was reset without some files that it had read"
