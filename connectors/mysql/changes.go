@@ -48,9 +48,8 @@ type changes struct {
 
 	acceptsGaps bool // until it is loaded, see capture.Policy.Skips
 
-	opened      bool // the offset to resume from is known
-	marked      bool // Receive has said where it begins
-	transition  capture.Transition
+	opened      bool     // the offset to resume from is known
+	marked      bool     // Receive has said where it begins
 	widensTable bool     // see capture.Scope.WidensTable; it concerns the migrations before loadedAt
 	loaded      bool     // it has said that it has passed loadedAt
 	loadedAt    position // the end of the binlog on connecting
@@ -264,7 +263,7 @@ func (c *changes) send(at offset, what change) {
 	}
 	if at.Source != nil {
 		if edit := at.Source.Reloads.EditOf(what.operation, what.copied); edit.Lacked != nil {
-			c.transition.Take(c.values, edit, what.row.names, &m)
+			edit.Amend(c.values, what.row.names, &m)
 		}
 	}
 	c.messages = append(c.messages, m)
@@ -332,7 +331,6 @@ func (c *changes) disconnect() {
 
 // Close implements broker.Client.
 func (c *changes) Close() error {
-	c.transition.End(c.task)
 	if c.disconnect(); c.group != nil {
 		c.group.db.quit()
 	}

@@ -113,7 +113,6 @@ func (c *changes) emitReloadStep(unread []*table) bool {
 		return false
 	}
 	step.Log(c.task)
-	c.transition.End(c.task)
 	source.Reloads = step.After
 	at := c.sent.with(source)
 	if at.table = c.tables[slices.Index(c.tableNames(), step.Table)].name; step.Operation == "" {

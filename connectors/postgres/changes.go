@@ -98,7 +98,6 @@ type changes struct {
 	unannounced []*relation // see announce
 
 	warnedOfGoneRow bool // see reselect
-	transition      capture.Transition
 
 	published map[uint32]*published
 	begun     pglogrepl.BeginMessage
@@ -298,7 +297,6 @@ func (c *changes) Settle(ctx context.Context, handled []fmt.Stringer) error {
 
 // Close implements broker.Client.
 func (c *changes) Close() (err error) {
-	c.transition.End(c.task)
 	if c.share != nil {
 		c.noteHandled()
 		err = c.share.Cursor.Close()

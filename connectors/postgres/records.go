@@ -231,7 +231,7 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 	}
 	if c.replay == nil {
 		if edit := c.source.Reloads.EditOf(operation, at.copied); edit.Lacked != nil {
-			c.transition.Take(c.values, edit, namesOf(row.columns[:len(row.columns)-row.defaults]), &m)
+			edit.Amend(c.values, namesOf(row.columns[:len(row.columns)-row.defaults]), &m)
 		}
 	}
 	c.sent = at

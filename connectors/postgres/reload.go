@@ -150,7 +150,6 @@ func (c *changes) advanceReloads(ctx context.Context) (messages []broker.Message
 	unread := c.unread()
 	if step, isDue := c.source.Reloads.Next(c.tableNames(), len(unread) == 0); isDue {
 		step.Log(c.task)
-		c.transition.End(c.task)
 		return []broker.Message{c.stepMessage(step)}, true, nil
 	}
 	isCovered := c.snapshot != nil && !slices.ContainsFunc(unread, func(table *relation) bool { return !slices.Contains(c.snapshot.tables, table) })

@@ -111,6 +111,14 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 				s.run(s.source, fmt.Sprintf("UPDATE orders SET status = 'paid', price = 11.5 WHERE id = 1; UPDATE orders SET quantity = 9 WHERE id = %d", s.orders))
 				s.run(s.source, s.dialect(c.postgres, cmp.Or(c.mysql, c.postgres)))
 				s.exec(s.source, "UPDATE %s SET quantity = '8' WHERE id = %d", c.table, s.orders)
+				if name == "column" && kind == postgres { // as a supervisor would
+					job := strings.Replace(job, "types=types, ", "", 1)
+					must(t, os.WriteFile(s.copy.file, []byte(job), 0o600))
+					s.copy.start(false)
+					if <-s.copy.ended; !strings.Contains(s.copy.log(), "has status, and its table has no such column") {
+						t.Errorf("a job with the former column gives:\n%s", s.copy.log())
+					}
+				}
 				must(t, os.WriteFile(s.copy.file, []byte(strings.ReplaceAll(job, c.from, c.to)), 0o600))
 				if s.copy.start(false); name != "table" {
 					<-s.copy.ended
@@ -123,8 +131,10 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 				if since := notified()[before:]; !slices.Equal(since, []string{"1", "9000"}) {
 					t.Errorf("the events are for the orders %v, want 1 and 9000", since)
 				}
-				if name != "table" {
+				if losesNothing := name == "table" || name == "column"; !losesNothing {
 					s.untilLogged("first_keys=1,")
+				} else if strings.Contains(s.copy.log(), "first_keys") {
+					t.Errorf("a rename has a warning:\n%s", s.copy.log())
 				}
 			})
 		}

@@ -46,7 +46,7 @@ func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []str
 	return next
 }
 
-// Edit says how the fields of a query's table have changed since it was loaded; see Transition.
+// Edit says how the fields of a query's table have changed since it was loaded; see Amend.
 type Edit struct {
 	Lacked  []string `json:"lacked,omitempty"` // they are new, or have other types
 	Removed []string `json:"removed,omitempty"`

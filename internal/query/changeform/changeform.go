@@ -1,4 +1,4 @@
-// Package changeform has the forms in which the steps of flows want the changes of a query's result, instead of rows with an operation. It is pure.
+// Package changeform has the forms in which the steps of flows want the changes of a query's result, instead of rows with an operation. It only logs on request.
 package changeform
 
 import (
@@ -61,6 +61,8 @@ type Writer struct {
 	Lacked []string
 	// Replaced is Lacked for columns whose former values are those of another column.
 	Replaced []string
+	// Doubts gets the changes that lack one of these columns. It is only needed with them.
+	Doubts *Doubts
 }
 
 // Write emits the tuples for the changes of one step, the deletes first.
@@ -111,18 +113,33 @@ func (w *Writer) pair(changes []operator.Change) []update {
 }
 
 func (w *Writer) fillLacked(updates []update) {
-	for _, name := range slices.Concat(w.Lacked, w.Replaced) {
-		column := slices.IndexFunc(w.Columns, func(c value.Field) bool { return c.Name == name })
-		for i, u := range updates {
-			if isUpdate := u.before != nil && u.after != nil; !isUpdate || column < 0 {
-				continue
-			}
-			if u.before[column] == nil || slices.Contains(w.Replaced, name) {
-				updates[i].before = slices.Clone(u.before)
-				updates[i].before[column] = u.after[column]
-			}
+	if len(w.Lacked)+len(w.Replaced) == 0 {
+		return
+	}
+	for i := range updates {
+		if fields := w.fill(&updates[i]); fields != nil {
+			w.Doubts.add(fields, updates[i].after, w.Key)
 		}
 	}
+}
+
+// fill gives the old row of an update the new values of the columns that it lacks, and returns the names of those that are in doubt.
+func (w *Writer) fill(u *update) (doubtful []string) {
+	if u.after == nil {
+		return nil
+	}
+	for column, c := range w.Columns {
+		isLacked, isReplaced := slices.Contains(w.Lacked, c.Name), slices.Contains(w.Replaced, c.Name)
+		switch {
+		case !isLacked && !isReplaced:
+		case u.before != nil && (isReplaced || u.before[column] == nil):
+			u.before = slices.Clone(u.before)
+			u.before[column], doubtful = u.after[column], append(doubtful, c.Name)
+		case u.after[column] == nil:
+			doubtful = append(doubtful, c.Name)
+		}
+	}
+	return doubtful
 }
 
 func (w *Writer) values(u update) []any {

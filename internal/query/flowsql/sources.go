@@ -93,6 +93,13 @@ func takeCatalogTypes(spout *gstorm.Component) gstorm.Problems {
 		if column < 0 {
 			column = slices.IndexFunc(found.Columns, func(name string) bool { return strings.EqualFold(name, field) })
 		}
+		if column < 0 && trait.OfSpout(spout.Implementation.Name).Has(trait.Captures) { // it would stop, after the plan has given up the field's state
+			options[gstorm.TypesOption] = false
+			return gstorm.Problems{{
+				Severity: gstorm.Error, At: spout.At, Message: fmt.Sprintf("table: the option fields of %s has %s, and its table has no such column that is captured", spout.ID, field),
+				Hint: "if a migration has renamed or dropped it, adapt the job; if one adds it, run that first. Generated columns are not captured",
+			}}
+		}
 		if types[field] = "ANY"; column >= 0 { // the spout knows what a missing one means
 			types[field] = found.Types[found.Columns[column]]
 		}

@@ -27,6 +27,7 @@ type keeper struct {
 	log *slog.Logger
 
 	leftOut bool // the log says that the changes of a snapshot are left out
+	doubts  changeform.Doubts
 	late    late.Tuples
 	policy  *late.Policy // nil: the host has none
 	tables  lookupTables
@@ -101,6 +102,9 @@ func (k *keeper) Execute(_ context.Context, t *gstorm.Tuple, out *gstorm.Collect
 	}
 	result, isLate, err := k.push(t, operator.Micros(late.Watermark(out)))
 	k.flow.Rejected(out.Lost)
+	if k.inSnapshot { // it follows the changes that lack fields
+		k.doubts.Warn(k.log)
+	}
 	at := out.EventTime()
 	if k.emit(result, at, out); at.After(k.latest) {
 		k.latest = at
@@ -204,6 +208,7 @@ func (k *keeper) EmitEarly(out *gstorm.Collector) error {
 
 // Close implements gstorm.Closer.
 func (k *keeper) Close(context.Context, *gstorm.Collector) error {
+	k.doubts.Warn(k.log)
 	if rows, one := k.flow.UnreportedErrors(); rows > 0 {
 		k.log.Warn("the result lacks rows that can't be computed at the moment; the next run reports them unless an update corrects them", "rows", rows, "error", one)
 	}
@@ -305,7 +310,7 @@ func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64,
 			k.leftOut = true
 			k.logSnapshot()
 		}
-		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot, Lacked: k.lacked, Replaced: k.replaced}
+		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot, Lacked: k.lacked, Replaced: k.replaced, Doubts: &k.doubts}
 		writer.Write(changes, func(values []any, deletes bool) { emit(at, values, deletes) })
 		return
 	}
