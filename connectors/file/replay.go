@@ -132,7 +132,8 @@ func latestHole(gone, left []*pastFile) (hole *pastFile, holes int) {
 		before, _ := slices.BinarySearchFunc(left, p.label, func(other *pastFile, label string) int { return cmp.Compare(other.label, label) })
 		followsOlder := before > 0 && oldest[before-1] <= p.written()
 		hasLaterRows := earliest+day < p.Latest && p.Latest <= latest
-		if !followsOlder && !hasLaterRows {
+		isFirstByName := before == 0 // its rows may only be ahead of their time, as bookings are
+		if isFirstByName || !followsOlder && !hasLaterRows {
 			continue
 		}
 		if holes++; hole == nil || p.written() > hole.written() {

@@ -163,6 +163,7 @@ func (r *Rebuild) lead(ctx context.Context) {
 			over = over && g.open.Load()
 		}
 		if over && r.plan.Compares {
+			r.env.Checkpoints.Await(ctx) // it publishes the last dead letters, which the report names
 			r.env.Fail(history.ErrCompared)
 			return
 		}

@@ -107,7 +107,10 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			}
 		}
 	}
-	if missing.present = cmp.Or(missing.present, p.written); missing.clauses != nil {
+	if p.written > 0 { // rows can be ahead of their time
+		missing.present = min(cmp.Or(missing.present, p.written), p.written)
+	}
+	if missing.clauses != nil {
 		p.guardAgainst(missing)
 		p.doubtTotals()
 	}
@@ -195,7 +198,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 			isLimited = false
 			cause += describeOverlap(r.output, exit.Range, missing)
 			canLimit = canLimit && missing.until >= exit.Range.Begun
-			exit.Range.From = max(exit.Range.From, exit.Range.Asked) // a closed one stays whole
+			p.beginAtSince(exit) // a closed one stays whole
 		}
 		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
 		if exit != nil {
@@ -227,6 +230,18 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
+}
+
+// beginAtSince leaves out of an exit's range the period that has begun before --since.
+func (p *Plan) beginAtSince(exit *plan.Exit) {
+	r := exit.Range
+	former := r.Rows(r.From)
+	r.From = max(r.From, r.Asked)
+	for i := range p.Rows {
+		if p.Rows[i].State == exit.To {
+			p.Rows[i].Details = strings.Replace(p.Rows[i].Details, former, r.Rows(r.From), 1)
+		}
+	}
 }
 
 // isWhole reports whether the sources know that they have all input of a range.

@@ -190,6 +190,8 @@ func (v *verification) noteFailures(list *deadletters.List) {
 		switch {
 		case ofCode > 0:
 			output.Notes = append(output.Notes, "the computed results lack "+stats.Quantity(ofCode, "tuple")+" on which your code has failed")
+		case len(letters) > 0 && !output.Differs() && output.Tables != nil:
+			output.Notes = append(output.Notes, "the computed results lack "+stats.Quantity(len(letters), "tuple")+" that failed, so the table may lack them too: see the job's dead letters")
 		case len(letters) > 0:
 			output.caveats = append(output.caveats, "the computed results lack "+stats.Quantity(len(letters), "tuple")+" that failed. If the job has handled these, the table may be right")
 		}
