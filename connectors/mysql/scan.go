@@ -118,6 +118,9 @@ func readTypes(ctx context.Context, v catalog.Values, name string) (found dbtabl
 func (t *table) sqlTypes() (found dbtable.Table) {
 	for _, c := range t.columns {
 		found.Add(c.name, c.sqlType())
+		if c.declared == "tinyint(1)" {
+			found.Flags = append(found.Flags, c.name)
+		}
 	}
 	found.Key = t.unique[primary]
 	return found

@@ -61,6 +61,7 @@ func TestTypesOfCapturedTables(t *testing.T) {
 			t.Run("a query keeps its state through migrations", func(t *testing.T) { testCatalogInSQL(newDesk(t, s, "query")) })
 			t.Run("a table is read once", func(t *testing.T) { testCatalogOfScan(newDesk(t, s, "scan"), kind) })
 			t.Run("a flow gets typed rows", func(t *testing.T) { testCatalogInFlows(newDesk(t, s, "flow")) })
+			t.Run("a boolean is one in a flow", func(t *testing.T) { testBooleanInFlows(newDesk(t, s, "flag")) })
 			t.Run("old has the types of the row", func(t *testing.T) { testOldRows(newDesk(t, s, "former"), kind) })
 		})
 	}
@@ -104,6 +105,18 @@ func testCatalogInFlows(d *desk) {
 	d.sql("ALTER TABLE orders ADD COLUMN gift int", "UPDATE orders SET ships_on = '2026-03-09' WHERE id = 2")
 	d.prints(catchUp("some.rb"), "2: BigDecimal 2026-03-10")
 	d.prints(catchUp("all.rb")+" 2>&1; true", "--re")
+}
+
+func testBooleanInFlows(d *desk) {
+	d.sql("ALTER TABLE orders ADD refunded boolean NOT NULL DEFAULT false", "UPDATE orders SET refunded = true WHERE id = 2")
+	d.save("kept.rb", `require "gstorm"
+		class Kept < Gstorm::Topology
+		  table(Builtin["KIND_changes", url: "URL", tables: "orders", fields: %w[id refunded]], key: :id)
+		    .changes(initial: true).peek { |c| puts "#{c.new.id}: #{c.old&.refunded.inspect} to #{c.new.refunded.inspect}" }
+		end`)
+	d.prints(catchUp("kept.rb"), "1: nil to false", "2: nil to true")
+	d.sql("ALTER TABLE orders ADD gift int", "UPDATE orders SET refunded = NOT refunded")
+	d.prints(catchUp("kept.rb"), "1: false to true", "2: true to false")
 }
 
 // oldRowJobs print the ID of each update, and whether it has changed the date or the amount.

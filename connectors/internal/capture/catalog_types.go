@@ -2,6 +2,7 @@ package capture
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
@@ -31,7 +32,8 @@ func HasCatalogTypes(v catalog.Values) bool { return v.Bool(dbtable.Option) }
 func CheckCatalogTypes(v catalog.Values, table string, now dbtable.Table) error {
 	planned := typed.InOption(v[gstorm.TypesOption])
 	for _, column := range now.Columns {
-		if was, is := planned[column], now.Types[column]; was != "" && was != "ANY" && was != is {
+		was, is := planned[column], now.Types[column]
+		if !slices.Contains([]string{"", "ANY", is, now.TypeInFlows(column)}, was) {
 			return broker.Permanent(fmt.Errorf("change capture of %s has stopped: the column %s has the type %s now, and the job was loaded when it had %s. %s. "+
 				"Until it has loaded the table again, the step changes takes that column for unchanged, so keep the table's writers paused if a condition reads it",
 				table, column, is, was, loadAgain))

@@ -32,6 +32,16 @@ type Table struct {
 	Columns gstorm.Fields // in the order of the catalog
 	Types   gstorm.Types  // of each column; ANY if SQL has none for it
 	Key     []string      // the primary key; nil: there is none
+	Flags   []string      // the integer columns that stand for booleans, as MySQL's tinyint(1) does
+}
+
+// TypeInFlows returns the type of a column for the user's code. A flag is a BOOLEAN there, because 0 is true in Ruby. In SQL it stays an
+// integer, as in its database.
+func (t *Table) TypeInFlows(column string) string {
+	if slices.Contains(t.Flags, column) {
+		return "BOOLEAN"
+	}
+	return t.Types[column]
 }
 
 // Reader asks the database in the options of a spout for a table. The options have no references to secrets.

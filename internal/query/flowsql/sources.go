@@ -101,7 +101,7 @@ func takeCatalogTypes(spout *gstorm.Component) gstorm.Problems {
 			}}
 		}
 		if types[field] = "ANY"; column >= 0 { // the spout knows what a missing one means
-			types[field] = found.Types[found.Columns[column]]
+			types[field] = found.TypeInFlows(found.Columns[column])
 		}
 	}
 	options[gstorm.TypesOption], spout.KeepsTypes = types, true
