@@ -18,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/liveness"
+	"github.com/gstorm/gstorm/connectors/mysql/internal/encryption"
 )
 
 const (
@@ -115,7 +116,7 @@ func connectThrough(ctx context.Context, v catalog.Values, wrap func(net.Conn) n
 	if err != nil {
 		return nil, broker.Permanent(err)
 	}
-	encrypted, err := tlsConfig(v)
+	encrypted, err := encryption.Config(v)
 	if err != nil {
 		return nil, broker.Permanent(err)
 	}

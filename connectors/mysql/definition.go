@@ -12,6 +12,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/internal/convert"
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/connectors/mysql/internal/encryption"
 	"github.com/gstorm/gstorm/internal/value/stability"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -53,7 +54,7 @@ func changesDefinition() catalog.Definition {
 			capture.NewSnapshotOption(),
 			capture.FromCatalogOption(),
 			line.OnError("a row whose values are nested too deep for a tuple"),
-		}, tlsOptions()),
+		}, encryption.Options()),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},
 		Promise: "At least once. Failed changes are replayed from memory. MySQL gets no acks: without checkpoints, the spout stores the offset of the " +
@@ -81,7 +82,7 @@ func boltDefinition() catalog.Definition {
 			urlOption,
 			sinkcore.TableOption("name of the table, also with its database"),
 			sinkcore.MigrateOption(),
-		}, broker.ColumnOptions(), tlsOptions()),
+		}, broker.ColumnOptions(), encryption.Options()),
 		Promise: "At least once; with `upsert` a replayed tuple adds no row, but can overwrite a newer value. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint or a trigger, fails alone." +
 			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, records the written batches.",
 		Example: `{url: "mysql://app@localhost/shop", table: totals, upsert: word}`,
@@ -93,8 +94,8 @@ func boltDefinition() catalog.Definition {
 
 func checkServer(v catalog.Values) error {
 	if catalog.Unresolved(v.Text("url")) {
-		return checkTLS(v)
+		return encryption.Check(v)
 	}
 	_, err := parseURL(v.Text("url"))
-	return errors.Join(err, checkTLS(v))
+	return errors.Join(err, encryption.Check(v))
 }

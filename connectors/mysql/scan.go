@@ -9,6 +9,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/tablescan"
+	"github.com/gstorm/gstorm/connectors/mysql/internal/encryption"
 	"github.com/gstorm/gstorm/internal/model/dbtable"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -18,7 +19,7 @@ func scanDefinition() catalog.Definition {
 		Name: "mysql", Doc: "reads the rows of a MySQL or MariaDB table once", Details: "Values are as those of `mysql_changes`.",
 		Stability: label,
 		Traits:    trait.Set{trait.Loads, trait.Scans},
-		Options:   append([]catalog.Option{urlOption}, tlsOptions()...),
+		Options:   append([]catalog.Option{urlOption}, encryption.Options()...),
 		Example:   `{url: "mysql://reader@localhost/shop", table: orders, fields: [id, amount]}`,
 	}, checkServer, func(v catalog.Values) tablescan.Table { return &scanned{values: v} })
 }
@@ -93,7 +94,7 @@ func (s *scanned) Scan(ctx context.Context, columns []tablescan.Column, after []
 func (s *scanned) Close() { s.db.quit() }
 
 func init() {
-	read := tablescan.NewReader(append([]catalog.Option{urlOption}, tlsOptions()...), readTypes)
+	read := tablescan.NewReader(append([]catalog.Option{urlOption}, encryption.Options()...), readTypes)
 	dbtable.Register("mysql", read)
 	dbtable.Register("mysql_changes", read)
 }
