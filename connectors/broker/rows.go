@@ -32,6 +32,7 @@ type Row struct {
 	Key       []any    // of an update or delete: the values of the option upsert that the row has before it
 	Rekeyed   bool     // an update changes them
 	Reloaded  bool     // it is an insert that may repeat the row that the table has
+	Cascades  bool     // it is a delete whose foreign keys the sink has to follow
 	MarkID    string   // of the operations rowkind.MarkRows and rowkind.SweepRows, which have no row
 }
 
@@ -74,6 +75,8 @@ func (r *Row) readChange(key []string, t *gstorm.Tuple) error {
 	switch r.Operation {
 	case rowkind.Reloaded:
 		r.Operation, r.Reloaded = Insert, true
+	case rowkind.CascadingDelete:
+		r.Operation, r.Cascades = Delete, true
 	case rowkind.MarkRows, rowkind.SweepRows:
 		if r.MarkID, _ = old[rowkind.MarkID].(string); r.MarkID != "" {
 			r.Columns = nil

@@ -40,7 +40,7 @@ func TestMakeDocsTraits(t *testing.T) {
 // TestTraitsHaveTheirOptions: planners read and set these options of each component with the trait.
 func TestTraitsHaveTheirOptions(t *testing.T) {
 	needs := map[trait.Trait]string{
-		trait.Files: "path", trait.LoadsStream: "stream", trait.ScansIfOnce: "once", trait.Captures: "tables start primary_key tag_json",
+		trait.Files: "path", trait.LoadsStream: "stream", trait.ScansIfOnce: "once", trait.Captures: "tables start primary_key tag_json", trait.LacksCascades: "cascades",
 		trait.Grouped: "group", trait.Upserts: "upsert changes fields",
 	}
 	for _, d := range whole() {

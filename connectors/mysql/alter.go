@@ -3,6 +3,8 @@ package mysql
 import (
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/connectors/mysql/internal/cascade"
 )
 
 // columnChange is what a clause of ALTER TABLE does to a column.
@@ -75,7 +77,8 @@ func (w *words) alteration(database string, lenient bool) effect {
 	case lenient && (w.has("UNIQUE") || w.has("PRIMARY") || w.has("CHECK") || w.has("PARTITION")):
 		return effect{verb: replaces, tables: tables, how: "may have lost rows by ALTER IGNORE TABLE"}
 	}
-	e := effect{verb: alters, tables: tables, lenient: lenient, cascades: cascades.MatchString(strings.ToUpper(strings.Join(*w, " ")))}
+	e := effect{verb: alters, tables: tables, lenient: lenient, cascades: w.has("REFERENCES") && (w.action("DELETE") != "" || w.action("UPDATE") != "")}
+	mayUnlink := w.has("DROP", "FOREIGN", "KEY") || w.has("DROP", "CONSTRAINT")
 	var drops, others []columnChange // the server drops columns first
 	var defaulted []string
 	for _, clause := range w.list() {
@@ -121,7 +124,7 @@ func (w *words) alteration(database string, lenient bool) effect {
 		others[i].defaulted = c.defaulted || slices.Contains(defaulted, strings.ToLower(c.to))
 	}
 	e.columns = append(drops, others...)
-	if e.columns == nil && !e.rekeys && !e.cascades {
+	if changesKeys := e.rekeys || e.cascades || mayUnlink; e.columns == nil && !changesKeys {
 		return effect{}
 	}
 	return e
@@ -170,4 +173,50 @@ func (w *words) definition(c columnChange) columnChange {
 	c.generated = attributes.has("AS")
 	c.declared = w.columnType()
 	return c
+}
+
+// foreignKey is one that changes rows. Its link lacks the names of the tables.
+type foreignKey struct {
+	cascade.Link
+	parent tableName
+}
+
+// foreignKeysOf returns those in the result of SHOW CREATE TABLE, for a table of a database.
+func foreignKeysOf(database, created string) (keys []foreignKey) {
+	w := wordsOf(created)
+	w.seek("(")
+	for _, item := range w.list() {
+		if !item.seek("FOREIGN", "KEY", "(") {
+			continue
+		}
+		var key foreignKey
+		key.Columns = item.names()
+		item.skip("REFERENCES")
+		key.parent = item.table(database)
+		item.skip("(")
+		key.Referenced = item.names()
+		if key.OnDelete, key.OnUpdate = item.action("DELETE"), item.action("UPDATE"); key.OnDelete != "" || key.OnUpdate != "" {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// names reads a list of names, including its closing parenthesis.
+func (w *words) names() (names []string) {
+	for _, item := range w.list() {
+		names = append(names, item.name())
+	}
+	return names
+}
+
+// action returns what a foreign key does ON DELETE or ON UPDATE.
+func (w words) action(event string) cascade.Action {
+	switch {
+	case w.has("ON", event, "CASCADE"):
+		return cascade.Cascade
+	case w.has("ON", event, "SET", "NULL"):
+		return cascade.SetNull
+	}
+	return ""
 }

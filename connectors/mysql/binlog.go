@@ -11,6 +11,7 @@ import (
 	"github.com/go-mysql-org/go-mysql/replication"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 const (
@@ -25,6 +26,8 @@ const (
 type binlog struct {
 	*stream
 	layouts map[*table]*layout
+	// isBetweenTransactions says that the last event has ended one, or that the server has sent all.
+	isBetweenTransactions bool
 
 	// Of the current transaction:
 	position
@@ -40,8 +43,8 @@ type binlog struct {
 func (c *changes) dump(ctx context.Context) error {
 	s, err := c.openStream(ctx, c.sent.position, func(m *replication.TableMapEvent) bool {
 		t := c.tableOf(m)
-		if t == nil {
-			return false
+		if watches := c.watchesUpdates(m); watches || t == nil {
+			return watches
 		}
 		copied, _ := c.inSnapshot(ctx, t, c.log.position, record{}) // it does not fail without a row
 		return !copied
@@ -57,9 +60,11 @@ func (c *changes) dump(ctx context.Context) error {
 // nextEvent begins the numbers of an event's changes. Their upper half counts events, so they do not depend on the option tables.
 func (b *binlog) nextEvent() { b.number = (b.number>>32 + 1) << 32 }
 
-func (c *changes) tableOf(m *replication.TableMapEvent) *table {
-	return c.table(tableName{string(m.Schema), string(m.Table)})
+func nameIn(m *replication.TableMapEvent) tableName {
+	return tableName{string(m.Schema), string(m.Table)}
 }
+
+func (c *changes) tableOf(m *replication.TableMapEvent) *table { return c.table(nameIn(m)) }
 
 // readBinlog waits for an event, and adds the messages of all that have arrived.
 func (c *changes) readBinlog(ctx context.Context) error {
@@ -85,7 +90,7 @@ func (c *changes) readBinlog(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.sent.Source.Reloads.AwaitsMark() {
+		if c.sent.Source.Reloads.AwaitsMark() || c.isRepairDue() {
 			break
 		}
 	}
@@ -141,6 +146,7 @@ func (c *changes) read(ctx context.Context, event *replication.BinlogEvent) erro
 		if header.EventType == replication.INCIDENT_EVENT {
 			return c.lose(nil, "the server has logged an incident, so changes are missing")
 		}
+		log.isBetweenTransactions = log.isBetweenTransactions || isHeartbeat(event)
 		if isHeartbeat(event) && c.sent.Number != 0 { // the transaction is complete, so another server need not have it in its binlog
 			c.markEnd()
 		}
@@ -159,7 +165,10 @@ func (c *changes) markUncommitted(from int) {
 }
 
 // commit ends the current transaction. After a lost connection the binlog is read from the one that was open, so no earlier one ends it.
-func (c *changes) commit() { c.messages = append(c.messages, broker.Message{Commit: true}) }
+func (c *changes) commit() {
+	c.log.isBetweenTransactions = true
+	c.messages = append(c.messages, broker.Message{Commit: true})
+}
 
 // beginFile checks that a file is that of the offset, or moves the offset to it, so that the files before can be purged.
 func (c *changes) beginFile() error {
@@ -177,6 +186,7 @@ func (c *changes) begin(event *replication.BinlogEvent, before *history) {
 	e, isMariaDB := event.Event.(*replication.MariadbGTIDEvent)
 	log.At, log.timestamp = log.history.Last.At, log.history.Last.Committed/1000
 	log.number, log.row, log.changed, log.prepared = 0, rowID{}, false, isMariaDB && e.Flags&preparedXA != 0
+	log.isBetweenTransactions = false
 	clear(log.rows)
 	if log.At > c.sent.At+markBytes {
 		at := c.here()
@@ -225,7 +235,7 @@ func (c *changes) lose(t *table, why string) error {
 
 // readRows adds the messages of the rows that a statement has changed.
 func (c *changes) readRows(ctx context.Context, e *replication.RowsEvent) error {
-	t := c.tableOf(e.Table)
+	t, cascades := c.tableOf(e.Table), c.noteCascades(e)
 	if c.log.nextEvent(); t == nil {
 		return nil
 	}
@@ -256,6 +266,9 @@ func (c *changes) readRows(ctx context.Context, e *replication.RowsEvent) error 
 		var err error
 		if what.row, err = l.record(ctx, rows[images-1]); operation == broker.Delete {
 			what.old = what.row
+			if cascades {
+				what.operation = rowkind.CascadingDelete
+			}
 		} else if operation == broker.Update && err == nil {
 			what.old, err = l.record(ctx, rows[0])
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/connectors/internal/convert"
+	"github.com/gstorm/gstorm/connectors/mysql/internal/cascade"
 )
 
 const (
@@ -41,7 +42,8 @@ type changes struct {
 
 	parents    map[*table][]*table // those that each one references
 	referenced map[*table]bool     // the tables that captured ones reference
-	cascading  bool                // one of the tables has a foreign key that changes its rows
+	knownLinks cascade.Links       // those that this run has checked
+	repairs    repairs
 
 	unlogged       string // the setting by which the server would not log what it replicates; "": it does
 	replicaChecked time.Time
@@ -217,7 +219,9 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 	case c.emitReloadStep(unread):
 	case len(unread) > 0:
 		err = c.readSnapshot(ctx, unread)
-	case !c.loaded && (c.sent.compare(c.loadedAt) >= 0 || c.log != nil && c.log.end.compare(c.loadedAt) >= 0):
+	case c.isRepairDue():
+		c.beginRepair()
+	case !c.loaded && c.hasPassedStart() && !c.owesRepair():
 		c.loaded = true
 		c.messages = append(c.messages, broker.Message{Loaded: true})
 	default:
@@ -227,6 +231,11 @@ func (c *changes) Receive(ctx context.Context) ([]broker.Message, error) {
 		c.failed, err = err, nil
 	}
 	return c.batches.Filled(c.messages), err
+}
+
+// hasPassedStart reports whether the spout has read all changes that precede its connection.
+func (c *changes) hasPassedStart() bool {
+	return c.sent.compare(c.loadedAt) >= 0 || c.log != nil && c.log.end.compare(c.loadedAt) >= 0
 }
 
 // SendsLoaded declares that Receive sets broker.Message.Loaded, after the snapshots and the changes that precede the run.

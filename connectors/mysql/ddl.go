@@ -38,7 +38,7 @@ func (c *changes) readStatement(ctx context.Context, query *replication.QueryEve
 			return err
 		}
 	}
-	return nil
+	return c.followForeignKeys(ctx, e)
 }
 
 // affected returns those of the spout's tables that a statement names.
@@ -134,9 +134,6 @@ func (c *changes) alter(ctx context.Context, t *table, at offset, e effect, stri
 	altersKey := false
 	if e.rekeys {
 		causes = append(causes, capture.KeyChanged)
-	}
-	if e.cascades {
-		c.warnOfCascades(t)
 	}
 	for _, column := range e.columns {
 		how := types.apply(column, strict, len(c.fields) > 0)

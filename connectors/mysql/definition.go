@@ -36,7 +36,7 @@ func changesDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "mysql_changes", Kind: gstorm.SpoutKind, Doc: "reads all changes of MySQL or MariaDB tables: new, changed and deleted rows",
 		Stability: label,
-		Traits:    trait.Set{trait.Loads, trait.Captures},
+		Traits:    trait.Set{trait.Loads, trait.Captures, trait.LacksCascades},
 		Details: "It reads the binlog, and emits the same tuples as `postgres_changes`. With `start: first` it begins with a snapshot of the tables. " +
 			"[The guide](docs/guides/cdc-mysql.md) has the server's settings, the privileges and the types. " +
 			"The server purges its binlog by age, whether it was read or not. Without `--state` the offset is stored in the table `gstorm_positions`, which the spout creates. Only one task can read changes.",
@@ -52,6 +52,7 @@ func changesDefinition() catalog.Definition {
 			capture.KeyOption(),
 			convert.TagDefinition(),
 			capture.NewSnapshotOption(),
+			cascadesOption(),
 			capture.FromCatalogOption(),
 			line.OnError("a row whose values are nested too deep for a tuple"),
 		}, encryption.Options()),

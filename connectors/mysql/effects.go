@@ -13,7 +13,7 @@ const (
 	nothing  verb = iota
 	empties       // it removes the rows of tables, or of partitions
 	replaces      // the name stands for other rows afterwards
-	alters        // it changes columns
+	alters        // it changes columns or keys
 	writes        // it changes rows, and the binlog does not say which
 	beginsXA
 	rollsBack

@@ -36,6 +36,7 @@ func (c *changes) announce(t *table, at offset, altered []columnChange) {
 		}
 		definition.Columns = append(definition.Columns, own)
 	}
+	c.defineCascades(t, at.Source.Links, &definition)
 	at.table = t.name
 	old := record{&shape{names: []string{rowkind.Schema}, plain: true}, []any{definition.Only(c.fields).String()}}
 	c.send(at, change{operation: rowkind.Schema, timestamp: time.Now().UnixMilli(), old: old, copied: true})
@@ -70,8 +71,13 @@ func (w *writer) ReadCopy(ctx context.Context, name string) (tableschema.Copy, e
 	if err != nil {
 		return target, err
 	}
+	indexed, err := w.db.query(ctx, "SELECT COLUMN_NAME FROM information_schema.STATISTICS"+t.where("TABLE_SCHEMA")+" AND SEQ_IN_INDEX = 1")
+	if err != nil {
+		return target, err
+	}
 	for _, own := range t.columns {
 		column := tableschema.Column{Name: own.name, Type: own.declared, NotNull: !own.nullable, HasDefault: !own.required, IsGenerated: own.generated}
+		column.IsIndexed = slices.ContainsFunc(indexed, func(row []string) bool { return row[0] == own.name })
 		if own.kind == asJSON {
 			column.Type = "json"
 		} else if own.collation != "" {

@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/connectors/mysql/internal/cascade"
 )
 
 // position is a place in the binlog between two transactions.
@@ -44,7 +45,7 @@ type offset struct {
 }
 
 // format is the number of an offset's format. Format 0 has no number, and lacks Row, History and Source, which it adopts from the server.
-// Format 1 lacks sourceState.Reloads.
+// Format 1 lacks sourceState.Reloads, Links and Stale.
 type format struct{}
 
 const currentFormat = "2"
@@ -75,6 +76,8 @@ type sourceState struct {
 	Replicated replicated             `json:"replicated,omitzero"`
 	Scope      capture.Scope          `json:"scope,omitzero"`
 	Reloads    capture.Reloads        `json:"reloads,omitempty"`
+	Links      cascade.Links          `json:"links,omitempty"` // the foreign keys whose actions can reach the tables
+	Stale      []string               `json:"stale,omitempty"` // the tables that await a repair, because such an action may have changed them
 }
 
 // with returns the offset with another state.

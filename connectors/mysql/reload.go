@@ -113,7 +113,9 @@ func (c *changes) emitReloadStep(unread []*table) bool {
 		return false
 	}
 	step.Log(c.task)
-	source.Reloads = step.After
+	if source.Reloads = step.After; len(step.After) == 0 {
+		c.repairs.end()
+	}
 	at := c.sent.with(source)
 	if at.table = c.tables[slices.Index(c.tableNames(), step.Table)].name; step.Operation == "" {
 		c.mark(at)

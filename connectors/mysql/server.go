@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,9 +21,6 @@ const firstEvent = 4
 
 // needed are the settings without which the binlog lacks rows, columns or their names.
 var needed = [][2]string{{"log_bin", "ON"}, {"binlog_format", "ROW"}, {"binlog_row_image", "FULL"}, {"binlog_row_metadata", "FULL"}, {"binlog_row_value_options", ""}}
-
-// cascades matches the foreign keys by which the server changes rows itself.
-var cascades = regexp.MustCompile(`ON (DELETE|UPDATE) (CASCADE|SET NULL)`)
 
 // variables returns the rows of a SHOW statement by their names in lower case.
 func variables(ctx context.Context, db *conn, show string) (map[string]string, error) {
@@ -76,6 +72,9 @@ func status(ctx context.Context, db *conn) (end position, only, ignored string, 
 	return positionOf(row[0], row[1]), row[2], row[3], nil
 }
 
+// isDenied reports whether an error is about a missing right to a table.
+func isDenied(err error) bool { return code(err) == protocol.ER_TABLEACCESS_DENIED_ERROR }
+
 // withGrant adds the fix to an error about a missing right to read the binlog.
 func withGrant(err error) error {
 	if n := code(err); n == protocol.ER_SPECIFIC_ACCESS_DENIED_ERROR || n == protocol.ER_ACCESS_DENIED_ERROR {
@@ -114,22 +113,12 @@ func (c *changes) checkTable(ctx context.Context, t *table) error {
 	if i := slices.IndexFunc(t.columns, func(c *column) bool { return strings.HasSuffix(c.declared, "COMPRESSED*/") }); i >= 0 {
 		return broker.Permanent(fmt.Errorf("table %s: the column %s is COMPRESSED, which can't be read from the binlog: compress the table instead", t, t.columns[i].name))
 	}
-	created, err := c.db.one(ctx, "SHOW CREATE TABLE "+t.quoted())
-	if created != nil && cascades.MatchString(created[1]) {
-		c.warnOfCascades(t)
-	}
-	return err
-}
-
-// warnOfCascades warns of a table whose foreign key changes its rows.
-func (c *changes) warnOfCascades(t *table) {
-	c.cascading = true
-	c.task.Logger.Warn("rows that a foreign key deletes or changes by CASCADE or SET NULL are not in the binlog, so they are missed: change them by statements or triggers", slog.String("table", t.String()))
+	return nil
 }
 
 // warnOfUncheckedRemoval warns once of deletes that a session without foreign_key_checks has made in a table that others reference.
 func (c *changes) warnOfUncheckedRemoval(t *table, e *replication.RowsEvent) {
-	if !c.cascading || !c.referenced[t] || e.Flags&replication.NO_FOREIGN_KEY_CHECKS_F == 0 || e.Type() != replication.EnumRowsEventTypeDelete {
+	if len(c.sent.Source.Links) == 0 || !c.referenced[t] || e.Flags&replication.NO_FOREIGN_KEY_CHECKS_F == 0 || e.Type() != replication.EnumRowsEventTypeDelete {
 		return
 	}
 	delete(c.referenced, t)

@@ -138,6 +138,9 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 		if renewed || slices.Contains(source.Resnapshot, name) {
 			next.Resnapshot = append(next.Resnapshot, name)
 		}
+		if slices.Contains(source.Stale, name) && !renewed && c.repairsTable(t) {
+			next.Stale = append(next.Stale, name)
+		}
 		next.Columns[name] = source.Columns[name]
 		if next.Columns[name] == nil {
 			next.Columns[name] = typesOf(t)
@@ -159,8 +162,13 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 		}
 		at, next.Replicated = offset{position: now, Server: c.server}, replicated{}
 	}
+	next.Links = source.Links
 	c.moveTo(at.with(next))
-	return nil
+	next, err := c.relink(ctx, next)
+	if err == nil {
+		c.moveTo(at.with(next))
+	}
+	return err
 }
 
 // truncate adds the truncates that precede new snapshots, children first.

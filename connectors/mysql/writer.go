@@ -193,6 +193,38 @@ func (w *writer) HasRows(ctx context.Context, t *sinkcore.Table) (bool, error) {
 	return row != nil, err
 }
 
+// Find implements sinkcore.Finder.
+func (w *writer) Find(ctx context.Context, t *sinkcore.Table, wanted, by []string, values [][]any) (rows [][]any, err error) {
+	of := t.Details.(*table)
+	var selected, conditions []string
+	for _, name := range wanted {
+		selected = append(selected, of.column(name).selected())
+	}
+	searched := newForm(of, nil, by, true).key
+	for _, one := range values {
+		condition, err := assignments(searched, one, " AND ")
+		if err != nil {
+			return nil, sinkcore.Invalid(err)
+		}
+		conditions = append(conditions, condition)
+	}
+	err = w.db.each(ctx, fmt.Sprintf("SELECT %s FROM %s WHERE %s", strings.Join(selected, ", "), of.quoted(), strings.Join(conditions, " OR ")), func(texts [][]byte) {
+		row := make([]any, len(texts))
+		for i, text := range texts {
+			if text != nil {
+				row[i] = of.column(wanted[i]).kind.value(string(text))
+			}
+		}
+		rows = append(rows, row)
+	})
+	return rows, err
+}
+
+// Execute implements sinkcore.Finder.
+func (w *writer) Execute(ctx context.Context, statement string) error {
+	return w.db.exec(ctx, statement)
+}
+
 // Commit implements sinkcore.Database.
 func (w *writer) Commit(ctx context.Context, c gstorm.Commit, refused string) error {
 	if c.Writer == "" {

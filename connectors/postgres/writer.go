@@ -119,6 +119,44 @@ func (w *writer) HasRows(ctx context.Context, t *sinkcore.Table) (bool, error) {
 	return row != nil, err
 }
 
+// Find implements sinkcore.Finder.
+func (w *writer) Find(ctx context.Context, t *sinkcore.Table, wanted, by []string, values [][]any) (rows [][]any, err error) {
+	of := t.Details.(*sinkTable)
+	var conditions []string
+	var parameters [][]byte
+	for _, one := range values {
+		texts, err := of.parameters(&broker.Row{Columns: by, Values: one}, nil)
+		if err != nil {
+			return nil, sinkcore.Invalid(err)
+		}
+		equalities := make([]string, len(by))
+		for i, name := range by {
+			equalities[i] = fmt.Sprintf("%s = $%d", quoteAll(name), len(parameters)+i+1)
+		}
+		conditions, parameters = append(conditions, strings.Join(equalities, " AND ")), append(parameters, texts...)
+	}
+	sql := fmt.Sprintf("SELECT %s FROM %s WHERE %s", quoteAll(wanted...), of.quoted, strings.Join(conditions, " OR "))
+	result := w.conn.ExecParams(ctx, sql, parameters, nil, nil, nil).Read()
+	if refused(result.Err) {
+		return nil, sinkcore.Invalid(explain(result.Err))
+	}
+	for _, texts := range result.Rows {
+		row := make([]any, len(texts))
+		for i, text := range texts {
+			if text != nil {
+				row[i] = string(text)
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows, explain(result.Err)
+}
+
+// Execute implements sinkcore.Finder.
+func (w *writer) Execute(ctx context.Context, statement string) error {
+	return exec(ctx, w.conn, statement)
+}
+
 // Commit implements sinkcore.Database.
 func (w *writer) Commit(ctx context.Context, c gstorm.Commit, refused string) error {
 	if refused != "" {

@@ -155,6 +155,41 @@ func (w *writer) Begin(ctx context.Context, c gstorm.Commit) (repeated bool, ref
 	return true, refused, explain(err)
 }
 
+// Find implements sinkcore.Finder.
+func (w *writer) Find(ctx context.Context, t *sinkcore.Table, wanted, by []string, values [][]any) (found [][]any, err error) {
+	var conditions, selected []string
+	var parameters []any
+	for _, one := range values {
+		stored, err := storable(t.Details.(map[string]column), by, one)
+		if err != nil {
+			return nil, sinkcore.Invalid(err)
+		}
+		conditions, parameters = append(conditions, broker.Quote(" = ? AND ", by...)+" = ?"), append(parameters, stored...)
+	}
+	for _, name := range wanted {
+		selected = append(selected, "+"+broker.Quote("", name)) // the driver would parse the texts in a column of dates
+	}
+	rows, err := w.tx.QueryContext(ctx, fmt.Sprintf("SELECT %s FROM %s WHERE %s", strings.Join(selected, ", "), broker.Quote("", t.ID), strings.Join(conditions, " OR ")), parameters...)
+	if err != nil {
+		return nil, explain(err)
+	}
+	defer func() { _ = rows.Close() }() // Err reports the same
+	for rows.Next() {
+		row, targets := make([]any, len(wanted)), make([]any, len(wanted))
+		for i := range row {
+			targets[i] = &row[i]
+		}
+		if err := rows.Scan(targets...); err != nil {
+			return nil, err
+		}
+		found = append(found, row)
+	}
+	return found, explain(rows.Err())
+}
+
+// Execute implements sinkcore.Finder.
+func (w *writer) Execute(ctx context.Context, statement string) error { return w.exec(ctx, statement) }
+
 // Commit implements sinkcore.Database.
 func (w *writer) Commit(ctx context.Context, c gstorm.Commit, refused string) error {
 	if refused != "" {

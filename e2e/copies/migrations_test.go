@@ -109,13 +109,15 @@ func openSQLite(t *testing.T) *database {
 	}}
 }
 
-func (s *shop) start(migrates bool) {
+func (s *shop) start(migrates bool) { s.copyTables("orders, customers", migrates) }
+
+func (s *shop) copyTables(tables string, migrates bool) {
 	place := map[bool]string{true: "path", false: "url"}[s.targetKind == "sqlite"]
 	s.copy = s.newJob("copy.yaml", fmt.Sprintf(`name: copy
-spouts: [{id: changes, builtin: %s_changes, options: {url: %q, tables: [orders, customers], start: first, metadata: [operation, old, unchanged, table]}}]
+spouts: [{id: changes, builtin: %s_changes, options: {url: %q, tables: [%s], start: first, metadata: [operation, old, unchanged, table]}}]
 bolts: [{id: all, builtin: %s, options: {%s: %q, table: "{table}", changes: true, migrate: %t}}]
 streams: [{from: changes, to: all, grouping: {type: GLOBAL}}]
-`, s.kind, s.source.url, s.targetKind, place, s.target.url, migrates))
+`, s.kind, s.source.url, tables, s.targetKind, place, s.target.url, migrates))
 }
 
 func (s *shop) run(db *database, statements string) {

@@ -15,6 +15,7 @@ type table struct {
 	name          string
 	parent, child *table
 	foreignKey    string   // its name in the source
+	action        string   // of that foreign key; "": it has none
 	added         []string // further columns of the source
 	ranges        []int    // the first ID of each range; in a partitioned table, each is a partition
 }
@@ -70,7 +71,10 @@ func (l *life) createTable(t *table) {
 // addForeignKey adds the foreign key of t to a table of the source.
 func (l *life) addForeignKey(t *table, to string) {
 	t.foreignKey = fmt.Sprint("fk", l.next())
-	l.exec(l.source, "ALTER TABLE %s ADD CONSTRAINT %s FOREIGN KEY (parent) REFERENCES %s (id)", to, t.foreignKey, t.parent)
+	if l.kind == mysql { // its binlog lacks what these do
+		t.action = oneOf(l, "", "ON DELETE CASCADE", "ON DELETE SET NULL", "ON DELETE CASCADE ON UPDATE CASCADE")
+	}
+	l.exec(l.source, "ALTER TABLE %s ADD CONSTRAINT %s FOREIGN KEY (parent) REFERENCES %s (id) %s", to, t.foreignKey, t.parent, t.action)
 }
 
 func (l *life) transaction() {
@@ -137,15 +141,25 @@ func (l *life) updateMany(t *table) {
 func (l *life) remove(t *table) { l.removeWhere(t, "id = "+l.someID(t)) }
 
 func (l *life) removeWhere(t *table, condition string) {
-	if t.child != nil {
-		l.removeWhere(t.child, fmt.Sprintf("parent IN (SELECT id FROM %s WHERE %s)", t, condition))
-	}
+	l.removeChildren(t, condition)
 	l.exec(l.source, "DELETE FROM %s WHERE %s", t, condition)
+}
+
+// removeChildren deletes the rows that would keep some of a table from being deleted.
+func (l *life) removeChildren(t *table, condition string) {
+	ofChildren := fmt.Sprintf("parent IN (SELECT id FROM %s WHERE %s)", t, condition)
+	switch {
+	case t.child == nil:
+	case t.child.action == "":
+		l.removeWhere(t.child, ofChildren)
+	case strings.Contains(t.child.action, "DELETE CASCADE"):
+		l.removeChildren(t.child, ofChildren)
+	}
 }
 
 func (l *life) changeKey(t *table) {
 	id, next := l.someID(t), l.freeID(t)
-	if t.child != nil {
+	if t.child != nil && !strings.Contains(t.child.action, "ON UPDATE") {
 		l.exec(l.source, "UPDATE %s SET parent = NULL WHERE parent = %s", t.child, id)
 	}
 	if l.separate && t.child != nil { // separate sinks can't tell the children of a deleted parent from those of one that moves to its key

@@ -11,13 +11,15 @@ import (
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
-// A spout loads a table again by difference in one of two ways. Both emit the table's rows as rowkind.Reloaded, and resume like a first snapshot.
+// A spout loads a table again by difference in one of three ways. All emit the table's rows as rowkind.Reloaded, and resume like a first snapshot.
 //
 // A refresh follows a migration that has changed values, and left the log complete. The spout first emits all changes up to its snapshot. The
 // rows then differ from those of a consumer only in the migrated columns, so the consumer never has a part of a transaction.
 //
 // A mark and sweep is for a table whose log can't be trusted. The changes that the snapshot has seen are dropped, and the consumer deletes
 // the rows that it has not got between rowkind.MarkRows and rowkind.SweepRows.
+//
+// A repair is a refresh that also marks and sweeps. It is for a log that is right, but lacks some changes.
 
 // NewSnapshotOption returns the spouts' option new_snapshot.
 func NewSnapshotOption() catalog.Option {
@@ -63,6 +65,8 @@ type Reload struct {
 	ID    string `json:"id,omitempty"`    // of its mark and sweep; "": it is a refresh
 	Begun bool   `json:"begun,omitempty"` // rowkind.MarkRows was emitted
 	First bool   `json:"first,omitempty"` // the consumers have never had all of its rows and columns, so its rows are no events
+	// Repairs says of a mark and sweep that it is a repair.
+	Repairs bool `json:"repairs,omitempty"`
 	Edit
 }
 
@@ -87,10 +91,10 @@ func (r Reloads) Has(table string) bool {
 // AwaitsMark reports whether rowkind.MarkRows is due. Later changes of other tables can conflict with the old rows, so they should follow it.
 func (r Reloads) AwaitsMark() bool { return slices.ContainsFunc(r, Reload.awaitsMark) }
 
-// Refreshes reports whether a table gets a refresh, so that its snapshot replaces none of its changes.
+// Refreshes reports whether a table gets a refresh or a repair, so that its snapshot replaces none of its changes.
 func (r Reloads) Refreshes(table string) bool {
 	found, has := r.of(table)
-	return has && found.ID == ""
+	return has && (found.ID == "" || found.Repairs)
 }
 
 // RowOperation returns the operation of the rows in a table's snapshot.
@@ -109,9 +113,14 @@ func (r Reloads) Start(table string, sweeps, isFirst bool) Reloads {
 		next.First, next.Edit = unfinished.First, unfinished.Edit
 	}
 	if sweeps || unfinished.ID != "" {
-		next.ID = rand.Text()
+		next.ID, next.Repairs = rand.Text(), unfinished.Repairs && !sweeps
 	}
 	return append(r.Without(table), next)
+}
+
+// StartRepair returns the reloads with a repair of a table that has none of them.
+func (r Reloads) StartRepair(table string) Reloads {
+	return append(slices.Clip(r), Reload{Table: table, ID: rand.Text(), Repairs: true})
 }
 
 // After returns the reloads that follow an edit of the job. If that has new fields, their rows are no events.
@@ -164,6 +173,9 @@ type Step struct {
 
 // Log says when a mark and sweep begins and ends. In between, the changes that its snapshot has seen arrive a row at a time.
 func (s Step) Log(task *gstorm.TaskContext) {
+	if s.Repairs {
+		return
+	}
 	switch s.Operation {
 	case rowkind.MarkRows:
 		task.Logger.Info("readers can see parts of transactions until the table is loaded", slog.String("table", s.Table))

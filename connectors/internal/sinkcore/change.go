@@ -41,7 +41,8 @@ type Change struct {
 	// lacks is missing in the source too.
 	InOrder bool
 
-	keys []string // see rowKeys; nil: not computed yet
+	keys    []string // see rowKeys; nil: not computed yet
+	reached []string // of a delete whose cascades the sink repeats: the IDs of the tables that these can change
 }
 
 // readRow sets the row from a tuple. Typed times in its key are in UTC, so that equal ones have one spelling, unless their column holds dates.
@@ -95,7 +96,9 @@ func (c *Change) NewKey() []any {
 // isBarrier reports whether the change concerns rows besides those of rowKeys. Children that overtook a new key of their parent could
 // reference a key that it has yet to give up.
 func (c *Change) isBarrier() bool {
-	return c.Operation == broker.Truncate || c.Table.related && c.Moves() || len(c.Table.Cascades) > 0 && (c.Removes() || c.Moves())
+	cascadesInTarget := len(c.Table.Cascades) > 0 && (c.Removes() || c.Moves())
+	movesParent := c.Table.related && c.Moves()
+	return c.Operation == broker.Truncate || movesParent || cascadesInTarget || c.cascades()
 }
 
 // rowKeys identifies the row, and after that its new key if it moves. A truncate and an appended row have none. Only refusals need the keys.
@@ -148,7 +151,7 @@ func merge(first, second *Change) *Change {
 	if first.Removes() {
 		return second
 	}
-	both := &Change{Row: second.Row, Table: second.Table}
+	both := &Change{Row: second.Row, Table: second.Table, reached: second.reached}
 	if first.Moves() {
 		both.Key = first.Key
 	}

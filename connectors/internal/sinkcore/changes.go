@@ -261,6 +261,11 @@ func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*
 		if err := s.adapt(ctx, c); err != nil {
 			return nil, nil, err
 		}
+		if c.Cascades && s.sources != nil {
+			if c.reached, err = s.reachedFrom(ctx, c.Table); err != nil {
+				return nil, nil, err
+			}
+		}
 		if i < lastDefinition {
 			s.dropFormerTexts(c)
 		}

@@ -20,6 +20,7 @@ import (
 // that is no *Refusal come Close, which has to roll back, and Connect.
 type Database interface {
 	Migrator
+	Finder
 	// Connect connects, and prepares the table of the record if the task takes checkpoints.
 	Connect(ctx context.Context, task *gstorm.TaskContext) error
 	// Describe reads a table. It may also be called outside of a transaction.
@@ -91,11 +92,12 @@ type databaseWriter struct {
 	Database
 	changes *Changes
 	// begun has the IDs of the tables that were written since a start with empty state; nil: the run has resumed.
-	begun      map[string]bool
-	keepsState bool
-	timedOut   bool // the last batch has met its usual time limit while it was marking
-	task       *gstorm.TaskContext
-	marks      *marks // as the last transaction has left them; nil: they have to be read
+	begun       map[string]bool
+	keepsState  bool
+	timedOut    bool // the last batch has met its usual time limit while it was marking or cascading
+	hasCascaded bool // the current batch has repeated a cascade, which can have any number of rows
+	task        *gstorm.TaskContext
+	marks       *marks // as the last transaction has left them; nil: they have to be read
 }
 
 // ReadRecord implements broker.RecordWriter.
@@ -158,8 +160,10 @@ func (w *databaseWriter) Write(ctx context.Context, c gstorm.Commit, tuples []*g
 		ctx, cancel = timelimit.Extend(ctx, longLimit)
 		defer cancel()
 	}
+	w.hasCascaded = false
 	err = w.transact(ctx, c, tuples, announced)
-	w.timedOut = err != nil && ctx.Err() != nil && w.marks != nil && len(w.marks.Tables) > 0
+	isMarking := w.marks != nil && len(w.marks.Tables) > 0
+	w.timedOut = err != nil && ctx.Err() != nil && (isMarking || w.hasCascaded)
 	if err != nil && !errors.As(err, new(gstorm.TupleErrors)) {
 		_ = w.Close() // at once, so that the transaction holds no locks until the next attempt
 		w.marks = nil
@@ -255,7 +259,7 @@ func (w *databaseWriter) forgetNotes() {
 	}
 }
 
-// applyMarking is Database.Apply, and marks the rows of the tables that are loaded again.
+// applyMarking is applyCascading, and marks the rows of the tables that are loaded again.
 func (w *databaseWriter) applyMarking(ctx context.Context, changes []*Change) error {
 	keepsMarks := w.changes.afterSend != nil
 	switch {
@@ -264,9 +268,9 @@ func (w *databaseWriter) applyMarking(ctx context.Context, changes []*Change) er
 	case changes[0].beginsMarks():
 		return nil
 	case !keepsMarks || len(w.marks.Tables) == 0:
-		return w.Apply(ctx, changes)
+		return w.applyCascading(ctx, changes)
 	}
-	err := w.Apply(ctx, changes)
+	err := w.applyCascading(ctx, changes)
 	if err != nil {
 		w.marks.mark(changes, false)
 	}
@@ -276,7 +280,7 @@ func (w *databaseWriter) applyMarking(ctx context.Context, changes []*Change) er
 			return failure
 		}
 		if hasDeleted {
-			err = w.Apply(ctx, changes)
+			err = w.applyCascading(ctx, changes)
 		}
 	}
 	if refusal, is := errors.AsType[*Refusal](err); is && refusal.Cause != Content && w.marks.supersede(changes) {

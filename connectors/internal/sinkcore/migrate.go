@@ -210,7 +210,7 @@ func (w *databaseWriter) advise(migrations []migration) error {
 			return fmt.Errorf("table %s would round the values of its source. The sink continues by itself after: %s The option migrate has it run such statements", m.name, advice)
 		}
 		if advice != "" && advice != w.changes.sources.missing[m.name] {
-			w.changes.log.Warn("the table differs from its source, and may refuse or round its rows: run these statements, or set the option migrate",
+			w.changes.log.Warn("the table differs from its source, and may refuse or round its rows, or be slow to delete them: run these statements, or set the option migrate",
 				slog.String("table", m.name), slog.String("statements", advice))
 		}
 		w.changes.sources.missing[m.name] = advice

@@ -209,7 +209,7 @@ func (o *ordering) meetsBarrier(c *Change) bool {
 	if truncates && o.waiting[c.Table.ID] {
 		return true
 	}
-	return slices.ContainsFunc(c.Table.Cascades, func(table string) bool {
+	return slices.ContainsFunc(slices.Concat(c.Table.Cascades, c.reached), func(table string) bool {
 		others := o.open[table]
 		if table == c.Table.ID && truncates {
 			others = 0

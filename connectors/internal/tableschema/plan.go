@@ -27,7 +27,7 @@ type Copy struct {
 // No step drops a column or narrows its type, and a type that the user has chosen stays as long as it holds the source's values.
 func (c Copy) Follow(previous, source *Table) (steps []Step) {
 	if len(c.Columns) == 0 {
-		return []Step{{SQL: c.create(source)}}
+		return append([]Step{{SQL: c.create(source)}}, c.indexes(source)...)
 	}
 	c.Columns = slices.Clone(c.Columns)
 	for _, column := range source.Columns {
@@ -45,6 +45,29 @@ func (c Copy) Follow(previous, source *Table) (steps []Step) {
 		isDropped := previous.Column(own.Name) != nil && source.Column(own.Name) == nil
 		if refusesRows := own.NotNull && !own.HasDefault && !own.IsGenerated; isDropped && refusesRows && c.Dialect != SQLite {
 			steps = append(steps, Step{SQL: c.allowNull(own)})
+		}
+	}
+	return append(steps, c.indexes(source)...)
+}
+
+// indexes returns the steps without which each cascading delete would read the whole copy.
+func (c Copy) indexes(source *Table) (steps []Step) {
+	for _, column := range source.Columns {
+		own := c.Column(column.Name)
+		leadsKey := len(source.Key) > 0 && source.Key[0] == column.Name
+		if isIndexed := own == nil && leadsKey || own != nil && own.IsIndexed; isIndexed || !column.IsSearched {
+			continue
+		}
+		switch name := c.quote(column.Name); {
+		case c.Dialect == PostgreSQL:
+			steps = append(steps, Step{SQL: fmt.Sprintf("CREATE INDEX ON %s (%s)", c.Quoted, name)})
+		case c.Dialect == SQLite:
+			index := c.quote(fmt.Sprintf("%s by %s", strings.Trim(c.Quoted, `"`), column.Name))
+			steps = append(steps, Step{SQL: fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s ON %s (%s)", index, c.Quoted, name)})
+		case own != nil && (strings.HasSuffix(own.Type, "text") || strings.HasSuffix(own.Type, "blob")): // MySQL only indexes a prefix of these
+			steps = append(steps, Step{SQL: c.alterTable("ADD INDEX (%s(60))", name)})
+		default:
+			steps = append(steps, Step{SQL: c.alterTable("ADD INDEX (%s)", name)})
 		}
 	}
 	return steps

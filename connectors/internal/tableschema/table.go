@@ -19,6 +19,16 @@ type Table struct {
 	Key     []string `json:"key,omitempty"`
 	// Dropped has the columns that earlier definitions had. A copy keeps them, and a later column may get the name of one.
 	Dropped []Column `json:"dropped,omitempty"`
+	// Children has the foreign keys whose actions a copy has to repeat after a rowkind.CascadingDelete.
+	Children []Child `json:"children,omitempty"`
+}
+
+// Child is a foreign key that references a Table. It deletes its rows with their parent, or sets its columns to null.
+type Child struct {
+	Table      string   `json:"table"` // as the field table has it
+	Columns    []string `json:"columns"`
+	Referenced []string `json:"referenced"` // the parent's columns, in the order of Columns
+	SetsNull   bool     `json:"sets_null,omitempty"`
 }
 
 // Column is a column of a Table.
@@ -28,10 +38,13 @@ type Column struct {
 	Labels  []string `json:"labels,omitempty"` // of an enum of PostgreSQL
 	NotNull bool     `json:"not_null,omitempty"`
 	Former  []string `json:"former,omitempty"` // its earlier names, the latest first
+	// IsSearched says that the column is the first of a Child, so that a copy needs an index.
+	IsSearched bool `json:"searched,omitempty"`
 
 	// These are only known of a copy.
 	HasDefault  bool   `json:"-"`
 	IsGenerated bool   `json:"-"`
+	IsIndexed   bool   `json:"-"` // an index begins with it
 	EnumName    string `json:"-"` // the quoted name of the type that has Labels
 	Collation   string `json:"-"` // the clauses that MySQL's MODIFY has to repeat
 }

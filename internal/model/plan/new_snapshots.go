@@ -22,7 +22,22 @@ func (p *Plan) chooseNewSnapshots() {
 			spout.Options = maps.Clone(spout.Options)
 			spout.Options[rowkind.NewSnapshotOption] = mode
 		}
+		if p.mayRepeatCascades(&p.Components[i]) {
+			spout.Options[rowkind.CascadesOption] = rowkind.RepeatCascades
+		}
 	}
+}
+
+// mayRepeatCascades reports whether the option rowkind.CascadesOption of a spout is open, and each consumer is a sink with all its tables and columns.
+func (p *Plan) mayRepeatCascades(spout *Component) bool {
+	options := spout.Implementation.Options
+	isOpen := trait.OfSpout(spout.Implementation.Name).Has(trait.LacksCascades) && options[rowkind.CascadesOption] == nil
+	allCopyEverything := options[rowkind.NewSnapshotOption] == rowkind.ByDifference
+	p.eachSubscription(spout, func(to *Component, input int) {
+		copiesEverything := to.Has(trait.Columns) && to.Implementation.Options["fields"] == nil
+		allCopyEverything = allCopyEverything && (copiesEverything || to.Inputs[input].StreamID() != gstorm.DefaultStream)
+	})
+	return isOpen && allCopyEverything
 }
 
 func (p *Plan) newSnapshotOf(spout *Component) string {

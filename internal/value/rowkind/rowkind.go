@@ -144,6 +144,20 @@ const (
 	Schema = "schema"
 )
 
+// CascadingDelete is the Operation of a delete whose foreign keys have changed other rows without a change in the log. Only sinks get it,
+// after a Schema that names these foreign keys.
+const CascadingDelete = "delete_cascade"
+
+// CascadesOption is the option of the spout mysql_changes that says how its consumers get the changes by foreign keys.
+const CascadesOption = "cascades"
+
+// The values of CascadesOption. Without one, it is ReloadCascades.
+const (
+	RepeatCascades = "repeat" // the sinks repeat those of deletes where they can, and otherwise it is like ReloadCascades
+	ReloadCascades = "reload" // the changed tables are loaded again by difference
+	IgnoreCascades = "ignore"
+)
+
 // NewSnapshotOption is the option of a spout of captured changes that says what its consumers get of a new snapshot.
 const NewSnapshotOption = "new_snapshot"
 

@@ -11,7 +11,7 @@ var spouts = map[string]Set{
 	"lines":            {Files, OwnFields},
 	"mqtt":             {Grouped, NeedsGroup},
 	"mysql":            {Loads, Scans},
-	"mysql_changes":    {Loads, Captures},
+	"mysql_changes":    {Loads, Captures, LacksCascades},
 	"nats":             {LoadsStream, Grouped, Rewinds},
 	"parquet":          {Files},
 	"postgres":         {Loads, ScansIfOnce, Grouped, Rewinds},

@@ -30,7 +30,9 @@ const (
 	Grouped     Trait = "Grouped"     // its server stores offsets under the option group, whose default is TOPOLOGY-COMPONENT
 	NeedsGroup  Trait = "NeedsGroup"  // the offsets of a checkpoint are not enough to resume under another group
 	DeadLetters Trait = "DeadLetters" // the host emits the topology's new dead letters in its name
-	Rewinds     Trait = "Rewinds"     // it understands history.Reset, without which it would resume at its group's offsets
+
+	LacksCascades Trait = "LacksCascades" // it Captures from a log without the changes by foreign keys, and has the option cascades
+	Rewinds       Trait = "Rewinds"       // it understands history.Reset, without which it would resume at its group's offsets
 )
 
 // The traits of bolts.

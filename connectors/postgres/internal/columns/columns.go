@@ -17,7 +17,8 @@ import (
 const columnsQuery = `SELECT attnum, attname, format_type(b.oid, greatest(atttypmod, t.typtypmod)),
 		CASE WHEN e.typnamespace = 'pg_catalog'::regnamespace THEN NULL WHEN e.typtype = 'c' THEN 'jsonb' WHEN e.oid = b.oid THEN 'text' ELSE 'text[]' END,
 		(SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = e.oid), e.oid::regtype,
-		attnotnull, atthasdef OR attidentity <> '', coalesce(to_jsonb(a)->>'attgenerated', '') <> ''
+		attnotnull, atthasdef OR attidentity <> '', coalesce(to_jsonb(a)->>'attgenerated', '') <> '',
+		EXISTS (SELECT FROM pg_index WHERE indrelid = attrelid AND indkey[0] = attnum AND indisvalid AND indpred IS NULL)
 	FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid JOIN pg_type b ON b.oid = coalesce(nullif(t.typbasetype, 0), t.oid)
 		JOIN pg_type e ON e.oid = CASE WHEN b.typinput = 'array_in'::regproc THEN b.typelem ELSE b.oid END
 	WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
@@ -40,6 +41,7 @@ func Read(ctx context.Context, conn *pgconn.PgConn, table string) ([]Column, err
 	for i, row := range result.Rows {
 		all[i] = Column{Portable: string(row[3]), Column: tableschema.Column{
 			Name: string(row[1]), Type: string(row[2]), EnumName: string(row[5]), NotNull: isTrue(row[6]), HasDefault: isTrue(row[7]), IsGenerated: isTrue(row[8]),
+			IsIndexed: isTrue(row[9]),
 		}}
 		all[i].Number, _ = strconv.Atoi(string(row[0])) // the server has written it
 		if row[4] == nil {
