@@ -40,6 +40,13 @@ type Migrator interface {
 	Migrate(ctx context.Context, statement string) error
 }
 
+// Retyper is a Migrator whose views stand in the way of a column's new type.
+type Retyper interface {
+	// Retype is called instead of Migrate with the statements that change the type of a column, or replace the column. It runs all or none,
+	// and the views then read the column of that name. table is that of ReadCopy. The errors are those of Migrate.
+	Retype(ctx context.Context, table, column, statements string) error
+}
+
 // definitionOf returns the text of a tuple with the operation rowkind.Schema; "": it has another one.
 func definitionOf(t *gstorm.Tuple) string {
 	if !t.Source.Fields.Contains("old") {
@@ -172,9 +179,9 @@ func (w *databaseWriter) checkKey(ctx context.Context, m migration, target table
 func (w *databaseWriter) migrate(ctx context.Context, migrations []migration) error {
 	for _, m := range migrations {
 		for _, step := range m.steps {
-			err := w.runStatements(ctx, step.SQL)
+			err := w.runStatements(ctx, m.name, step.Retypes, step.SQL)
 			if errors.As(err, new(*Refusal)) && step.Otherwise != nil {
-				err = w.runStatements(ctx, step.Otherwise...)
+				err = w.runStatements(ctx, m.name, step.Retypes, step.Otherwise...)
 			}
 			if errors.As(err, new(*Refusal)) && step.ConvertsKey {
 				return fmt.Errorf("the key of table %s has values that its source's new type can't take: rename or drop that table of the copy, and the sink creates and fills it again: %s", m.name, err.Error())
@@ -188,9 +195,15 @@ func (w *databaseWriter) migrate(ctx context.Context, migrations []migration) er
 	return nil
 }
 
-func (w *databaseWriter) runStatements(ctx context.Context, statements ...string) error {
+// runStatements runs statements of a step. retyped is its Retypes.
+func (w *databaseWriter) runStatements(ctx context.Context, table, retyped string, statements ...string) error {
+	run := w.Migrate
+	if db, isRetyper := w.Database.(Retyper); isRetyper && retyped != "" {
+		statements = []string{strings.Join(statements, "; ")}
+		run = func(ctx context.Context, sql string) error { return db.Retype(ctx, table, retyped, sql) }
+	}
 	for _, sql := range statements {
-		if err := w.Migrate(ctx, sql); err != nil {
+		if err := run(ctx, sql); err != nil {
 			return fmt.Errorf("%s: %w", sql, err)
 		}
 		w.changes.log.Info("the copy has followed its source", slog.String("statement", sql))

@@ -15,6 +15,8 @@ type Step struct {
 	Rounds bool
 	// ConvertsKey says that the step gives a column of the key another kind of type. It has no alternative.
 	ConvertsKey bool
+	// Retypes is the column that gets another type; "": none.
+	Retypes string
 }
 
 // Copy is a table that follows a source.
@@ -168,6 +170,9 @@ func (c Copy) alter(own, column Column, previous, source *Table) (steps []Step) 
 		if !isKey {
 			steps[0].Otherwise = c.setAside(own, column, source)
 		}
+	}
+	if isRetyped := len(steps) > 0 && own.Type != c.Column(own.Name).Type; isRetyped {
+		steps[0].Retypes = own.Name
 	}
 	if own.NotNull && !column.NotNull && !isKey {
 		steps = append(steps, Step{SQL: c.allowNull(own)})
