@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/internal/tableschema"
 	"github.com/gstorm/gstorm/connectors/postgres/internal/columns"
+	"github.com/gstorm/gstorm/connectors/postgres/internal/views"
 )
 
 // sinkTable is the sinkcore.Table.Details of a table that is written.
@@ -208,12 +209,35 @@ const (
 	datatypeMismatch = "42804"
 )
 
-// Migrate implements sinkcore.Migrator. New readers of a table queue behind a statement that waits for its lock, so that gives up soon.
+// migrationLimits has a statement give up soon if it waits for its lock, because new readers of the table queue behind it.
+const migrationLimits = "SET LOCAL lock_timeout = '5s'; SET LOCAL statement_timeout = 0; "
+
+// Migrate implements sinkcore.Migrator.
 func (w *writer) Migrate(ctx context.Context, statement string) error {
-	_, err := w.conn.Exec(ctx, "SET LOCAL lock_timeout = '5s'; SET LOCAL statement_timeout = 0; "+statement).ReadAll()
+	_, err := w.conn.Exec(ctx, migrationLimits+statement).ReadAll()
 	answer, isAnswer := errors.AsType[*pgconn.PgError](err)
 	if isAnswer && (strings.HasPrefix(answer.Code, dataException) || answer.Code == cannotCoerce || answer.Code == datatypeMismatch) {
 		return sinkcore.Invalid(err)
 	}
 	return explain(err)
+}
+
+// Retype implements sinkcore.Retyper.
+func (w *writer) Retype(ctx context.Context, table, column, statements string) error {
+	if err := exec(ctx, w.conn, begin+"; SET TRANSACTION ISOLATION LEVEL READ COMMITTED; "+migrationLimits); err != nil {
+		return err
+	}
+	names, err := views.Around(ctx, w.conn, quote(table), column, func() error { return w.Migrate(ctx, statements) })
+	if ofView, isOfView := errors.AsType[*views.Error](err); isOfView {
+		ofView.Err = explain(ofView.Err) // for the details, which name what depends on the view
+	}
+	if err != nil {
+		_ = exec(ctx, w.conn, "ROLLBACK") // it only fails with the connection, which ends the transaction too
+		return err
+	}
+	if err := exec(ctx, w.conn, "COMMIT"); err != nil || len(names) == 0 {
+		return err
+	}
+	w.log.Info("the views that use a changed column were created again", slog.String("table", table), slog.String("column", column), slog.String("views", strings.Join(names, ", ")))
+	return nil
 }
