@@ -10,6 +10,7 @@ import (
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 )
 
 // A snapshot reads the tables in the order of their keys, in one transaction whose position in the binlog is known. After a restart it resumes
@@ -181,8 +182,10 @@ func (c *changes) endStalledSnapshot(ctx context.Context) {
 // checkSnapshot returns an error if a table can't have a snapshot.
 func checkSnapshot(t *table) error {
 	switch key := t.unique[primary]; {
-	case len(key) == 0 || slices.ContainsFunc(key, func(name string) bool { return t.column(name).dataType == "set" }):
-		return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key, without a SET: add one, or set start: new", t))
+	case len(key) == 0:
+		return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key: %s, or remove the table from the option tables", t, capture.AddKey(t.String())))
+	case slices.ContainsFunc(key, func(name string) bool { return t.column(name).dataType == "set" }):
+		return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key without a SET: change the key, or set start: new", t))
 	case !t.transactional:
 		return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs transactions, which the engine %s lacks: change it to InnoDB, or set start: new", t, t.engine))
 	}

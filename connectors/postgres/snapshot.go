@@ -170,8 +170,8 @@ func (c *changes) selectionOf(ctx context.Context, table *relation) (selection, 
 }
 
 func needsKey(table *relation) error {
-	return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key: add one, "+
-		"or name a unique index with ALTER TABLE %[1]s REPLICA IDENTITY USING INDEX, or set start: new", table.name))
+	return broker.Permanent(fmt.Errorf("option start: a snapshot of table %s needs a primary key: %s, "+
+		"or name a unique index with ALTER TABLE %[1]s REPLICA IDENTITY USING INDEX, or remove the table from the option tables", table.name, capture.AddKey(table.name)))
 }
 
 // beginSnapshot begins the transaction that reads some tables.

@@ -55,3 +55,8 @@ func WarnOfNamesakes[T comparable](task *gstorm.TaskContext, tables []T, name fu
 
 // TruncatedNamesake is the cause for Stop at the truncate of a table that has Namesakes.
 const TruncatedNamesake = "it was truncated, and tuples can't tell it from another table of the same name"
+
+// AddKey returns the advice for a table without a primary key, by its name for SQL. A new column also fits a join table with duplicate rows.
+func AddKey(table string) string {
+	return "add one with ALTER TABLE " + table + " ADD id serial PRIMARY KEY (in Rails: add_column TABLE, :id, :primary_key)"
+}
