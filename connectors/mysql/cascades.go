@@ -264,7 +264,8 @@ func (c *changes) withStale(source sourceState, names []string) sourceState {
 		if t == nil || slices.Contains(source.Stale, t.String()) {
 			continue
 		}
-		if isUnread := c.snapshots() && len(c.segments(t)) == 0 && !source.Reloads.Has(t.String()); isUnread {
+		isUnread := c.snapshots() && len(c.segments(t)) == 0 && !source.Reloads.Has(t.String())
+		if isUnread || source.Reloads.AwaitsRepair(t.String()) {
 			continue
 		}
 		if c.repairsTable(t) {
@@ -297,17 +298,18 @@ func (c *changes) isRepairDue() bool {
 	return hasCaughtUp && len(c.sent.Source.Reloads) == 0 && !time.Now().Before(c.repairs.next)
 }
 
-// beginRepair starts the reloads of the stale tables.
+// beginRepair starts the reloads of the stale tables. Those that reference them get one too, in case a copy's foreign keys refuse the sweep.
 func (c *changes) beginRepair() {
-	c.markEnd() // the stream would otherwise find the same cascades again
+	c.markEnd()
 	at, source := *c.sent, *c.sent.Source
-	for _, t := range c.tables {
+	stale := slices.DeleteFunc(slices.Clone(c.tables), func(t *table) bool { return !slices.Contains(source.Stale, t.String()) })
+	for _, t := range capture.WithReferencing(stale, c.tables, c.parents) {
 		name := t.String()
-		if !slices.Contains(source.Stale, name) {
+		if !c.repairsTable(t) {
 			continue
 		}
 		if c.repairs.isFirstFor(t) {
-			capture.LogReload(c.task, c.listed[t], "a foreign key may have changed its rows, which the binlog lacks; later such loads are not logged")
+			capture.LogReload(c.task, c.listed[t], "a foreign key may have changed it or a parent, which the binlog lacks; later such loads are not logged")
 		}
 		source.Reloads = source.Reloads.StartRepair(name)
 		at.Snapshot = slices.DeleteFunc(slices.Clone(at.Snapshot), func(s segment) bool { return s.Table == name })

@@ -180,3 +180,13 @@ func testDescribedWhileAltered(t *testing.T, s *server) {
 		t.Fatal(err)
 	}
 }
+
+func TestForeignKeysThatChangeRows(t *testing.T) {
+	const created = "CREATE TABLE `a(b` (\n `id` int COMMENT 'FOREIGN KEY (x) REFERENCES y (z) ON DELETE CASCADE',\n `at` timestamp ON UPDATE current_timestamp(),\n" +
+		" CONSTRAINT `plain` FOREIGN KEY (`id`) REFERENCES `other` (`id`) ON DELETE NO ACTION,\n" +
+		" CONSTRAINT `both` FOREIGN KEY (`x`, `y``z`) REFERENCES `far`.`away` (`p`, `q`) ON DELETE SET NULL ON UPDATE CASCADE\n) ENGINE=InnoDB"
+	const want = "[{{ [x y`z]  [p q] SET NULL CASCADE} {far away}}]"
+	if got := fmt.Sprint(foreignKeysOf("near", created)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -109,6 +109,9 @@ func (c *changes) emitReloadStep(unread []*table) bool {
 		return false
 	}
 	step, isDue := source.Reloads.Next(c.tableNames(), len(unread) == 0)
+	if hasCaughtUp := c.snapshot != nil && c.snapshot.reading; !isDue && hasCaughtUp {
+		step, isDue = source.Reloads.NextRepair()
+	}
 	if !isDue {
 		return false
 	}

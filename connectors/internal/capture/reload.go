@@ -19,7 +19,8 @@ import (
 // A mark and sweep is for a table whose log can't be trusted. The changes that the snapshot has seen are dropped, and the consumer deletes
 // the rows that it has not got between rowkind.MarkRows and rowkind.SweepRows.
 //
-// A repair is a refresh that also marks and sweeps. It is for a log that is right, but lacks some changes.
+// A repair is a refresh that also marks and sweeps. It is for a log that is right, but lacks some changes. Its marking begins after
+// the earlier changes, because a sink may only leave out those that precede the mark if they conflict with old rows.
 
 // NewSnapshotOption returns the spouts' option new_snapshot.
 func NewSnapshotOption() catalog.Option {
@@ -70,7 +71,9 @@ type Reload struct {
 	Edit
 }
 
-func (r Reload) awaitsMark() bool { return r.ID != "" && !r.Begun }
+func (r Reload) awaitsMark() bool { return r.ID != "" && !r.Begun && !r.Repairs }
+
+func (r Reload) awaitsRepair() bool { return r.Repairs && !r.Begun }
 
 // Reloads has at most one Reload for each table. Offsets share it, so it is replaced instead of changed.
 type Reloads []Reload
@@ -188,9 +191,7 @@ func (s Step) Log(task *gstorm.TaskContext) {
 // Children are swept before the parents that they may reference.
 func (r Reloads) Next(tables []string, allRead bool) (step Step, isDue bool) {
 	if i := slices.IndexFunc(r, Reload.awaitsMark); i >= 0 {
-		after := slices.Clone(r)
-		after[i].Begun = true
-		return Step{Reload: r[i], Operation: rowkind.MarkRows, After: after}, true
+		return r.begin(i), true
 	}
 	for _, table := range slices.Backward(tables) {
 		if done, has := r.of(table); has && allRead {
@@ -201,6 +202,26 @@ func (r Reloads) Next(tables []string, allRead bool) (step Step, isDue bool) {
 		}
 	}
 	return Step{}, false
+}
+
+// NextRepair returns the beginning of a repair. The spout calls it once it has emitted the changes that precede the snapshot.
+func (r Reloads) NextRepair() (step Step, isDue bool) {
+	if i := slices.IndexFunc(r, Reload.awaitsRepair); i >= 0 {
+		return r.begin(i), true
+	}
+	return Step{}, false
+}
+
+// AwaitsRepair reports whether a table gets a repair that has not begun, and so covers all changes that the spout reads until then.
+func (r Reloads) AwaitsRepair(table string) bool {
+	found, _ := r.of(table)
+	return found.awaitsRepair()
+}
+
+func (r Reloads) begin(i int) Step {
+	after := slices.Clone(r)
+	after[i].Begun = true
+	return Step{Reload: r[i], Operation: rowkind.MarkRows, After: after}
 }
 
 // HasNoRow reports whether the tuples of an operation are about a whole table.
