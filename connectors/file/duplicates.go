@@ -187,7 +187,7 @@ func warnOfDuplicate(task *gstorm.TaskContext, name, original string) {
 }
 
 func warnOfOverlap(task *gstorm.TaskContext, name, original string) {
-	task.Logger.Warn("a file repeats rows of one that was read, so these count again: if uploads overlap or are corrected under new names, read them as a table with a key. "+
+	task.Logger.Warn("a file repeats rows of one that was read, so these count again unless a step removes duplicates: if uploads overlap or are corrected under new names, read them as a table with a key. "+
 		"If it replaces the original, remove that, and "+repairAdvice, slog.String("file", name), slog.String("original", original))
 }
 
