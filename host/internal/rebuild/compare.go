@@ -22,6 +22,9 @@ func (g *gate) compare(ctx context.Context) {
 	result := history.Result{Sink: g.instance, Task: g.sinkTask(), Rows: g.tuplesOf(g.comparedRecords), Stored: g.stale.get, Others: g.others, SkipsEarliest: g.skipsEarliest()}
 	if from := g.writesFrom(); from != timerange.Beginning {
 		result.From = g.exit.Range.Bound(from)
+		if begun := g.spacing.Begun(from); begun < from {
+			result.PeriodBegun = g.exit.Range.Bound(begun)
+		}
 	}
 	if g.earliest != timerange.None {
 		result.Earliest, result.Next = g.exit.Range.Bound(g.earliest), g.exit.Range.After(g.earliest)

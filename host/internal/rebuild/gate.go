@@ -52,6 +52,7 @@ type gate struct {
 
 	earliest         int64 // the lowest time of a result, if the exit has a range
 	isEarliestStored bool
+	spacing          timerange.Spacing // of the results, if they are compared
 
 	// compared takes the place of rows in a rebuild that compares; nil: it writes. A deleted key has an empty record, and so has a stale one at first.
 	compared *spill.Sorter

@@ -33,6 +33,9 @@ func (g *gate) noteTime(t *gstorm.Tuple) bool {
 	if at != timerange.Beginning && at < g.earliest {
 		g.earliest, g.isEarliestStored = at, false
 	}
+	if at != timerange.Beginning && g.compared != nil {
+		g.spacing.Add(at)
+	}
 	return at >= g.exit.Range.From
 }
 

@@ -335,9 +335,11 @@ func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
 		writesParts := p.accepted.Has(consent.Gaps) && (!p.rebuild.Compares || p.comparesParts)
 		exit.Range.SkipsEarliest = !writesParts && !isWhole(exit.Range, missing)
 	}
+	// The earliest result may be a late row, with expired days after it.
+	hasUnknownBeginning := missing.isUndated && p.since == "" && !p.rebuild.Compares
 	switch {
 	case p.accepted.Has(consent.Deletes):
-	case !r.boundsDeletes || r.isTotal:
+	case !r.boundsDeletes || r.isTotal || hasUnknownBeginning:
 		exit.Prunes, exit.View = false, exit.View && p.rebuild.Compares
 	default:
 		exit.Range = cmp.Or(exit.Range, &timerange.Range{Column: *r.time, From: timerange.Beginning})
@@ -383,6 +385,11 @@ func (p *Plan) ReachesBeforeRange(output string) bool {
 	return p.since != "" && slices.ContainsFunc(p.rebuild.Exits, func(e plan.Exit) bool {
 		return e.To == output && e.Upserts && (e.Range == nil || e.Range.Begun < e.Range.Asked)
 	})
+}
+
+// HasOwnPeriod reports whether the user's code computes the times of an output, so that a row may cover more than a day.
+func (p *Plan) HasOwnPeriod(output string) bool {
+	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.hasOwnPeriod })
 }
 
 // UnknownPeriod returns a sentence about an output whose rows may cover a month that begins before --since; "": they are known not to.

@@ -102,10 +102,7 @@ func (v *verification) judge(p *evolve.Plan, output *Output) string {
 		output.caveats = append(output.caveats, d.Text)
 	}
 	if gaps := p.UndatedGaps(); gaps != "" {
-		output.caveats = append(output.caveats, gaps+". The source can't tell the times of those rows. If one is in the range, the table may be right and its repair wrong: choose a later --since. With a declared event time, the source can tell")
-	}
-	if doubt := p.UnknownPeriod(output.id); doubt != "" {
-		output.Notes = append(output.Notes, doubt)
+		output.caveats = append(output.caveats, gaps+". The source can't tell the times of those rows. If one is in the range, the table may be right and its repair wrong: choose a later --since")
 	}
 	looksUp := slices.ContainsFunc(p.Doubts(), func(d consent.Doubt) bool { return d.Reason == consent.Lookups })
 	output.snapshots, output.hasEarlierLookups = p.Snapshots(), looksUp && p.ReachesBeforeRange(output.id)

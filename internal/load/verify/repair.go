@@ -36,6 +36,8 @@ func (v *verification) planRepair() {
 		case output.hasNewFailures:
 			output.Notes = append(output.Notes, "no repair is offered, because it would delete the results of the rows on which your code fails: fix the code or its environment first")
 			continue
+		case output.mayLoseRows:
+			continue
 		case output.hasEarlierLookups:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves it out, because it may be right. It %s. If the table has not changed, add --rebuild %s yourself", evolve.EarlierLookups, output.Name))
 			continue

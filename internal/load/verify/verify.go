@@ -27,7 +27,6 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/rowdiff"
 	"github.com/gstorm/gstorm/internal/model/secrets"
-	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
@@ -235,10 +234,6 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	if result.From != nil {
 		output.From = result.From.Field + " " + result.From.Value
 	}
-	if result.SkipsEarliest {
-		output.Skipped = fmt.Sprintf("its rows up to %s %s, where the history begins, because they may lack input that is gone. --since %s leaves them out, and --accept gaps compares them if you know that they are whole",
-			result.Earliest.Field, result.Earliest.Value, result.Next.Value)
-	}
 	var err error
 	if view, isView := result.Sink.(history.View); isView {
 		err = v.compareView(ctx, output, view, result)
@@ -253,10 +248,9 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 		output.Tables = nil
 		return
 	}
-	if hasOlderRows(output.Tables, result.Earliest) {
-		output.reliableFrom = result.Next.Value
-		output.Notes = append(output.Notes, fmt.Sprintf("it has rows from before %s %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone",
-			result.Earliest.Field, result.Earliest.Value))
+	if err == nil {
+		v.noteBeginning(output, result)
+		v.noteOwnPeriod(output, result)
 	}
 	if v.hasOpenWindows(id) && err == nil {
 		note := "windows that are still open, and rows that wait for the watermark, are not compared"
@@ -269,15 +263,6 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 
 // isMostlyChanged reports whether so few rows of a table were compared that their equality says little.
 func isMostlyChanged(t rowdiff.Table) bool { return 2*t.Changed > t.Rows }
-
-// hasOlderRows reports whether a table has an extra row before the earliest one of its result, which may be nil.
-func hasOlderRows(tables []rowdiff.Table, earliest *history.Bound) bool {
-	return earliest != nil && slices.ContainsFunc(tables, func(t rowdiff.Table) bool {
-		first, _ := timerange.TimeOf(earliest.Value) // it is a time
-		lowest, isTime := timerange.TimeOf(t.LowestExtra[earliest.Field])
-		return t.Extra > 0 && isTime && lowest < first
-	})
-}
 
 // hasOpenWindows reports whether a bolt before an output has results that wait for the watermark.
 func (v *verification) hasOpenWindows(id string) bool {

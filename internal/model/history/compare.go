@@ -22,6 +22,8 @@ type Result struct {
 	Earliest, Next *Bound
 	// SkipsEarliest says that From is later than the user has asked, because the rows of Earliest may be incomplete.
 	SkipsEarliest bool
+	// PeriodBegun is the first day of the week or month that has From, if all results have such first days, and it is before From.
+	PeriodBegun *Bound
 	// Stored returns the row that a view has under a key, as JSON; nil: it has none.
 	Stored func(key string) []byte
 	// Others yields the stored rows of a view whose keys none of Rows has.

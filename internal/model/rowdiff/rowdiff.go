@@ -69,9 +69,12 @@ type Table struct {
 	// Changed is how many others differ, but were written during the comparison, and are not known to have been right before.
 	Changed  int64     `json:"changed"`
 	Examples []Example `json:"examples,omitempty"`
-	// LowestExtra has for each column the first text among the extra rows, in the order of bytes.
-	LowestExtra map[string]string `json:"-"`
+	// ExtraSpans has for each column the span of its texts among the extra rows.
+	ExtraSpans map[string]Span `json:"-"`
 }
+
+// Span has the first and the last of some texts, in the order of bytes.
+type Span struct{ Lowest, Highest string }
 
 // Differs reports whether a row is missing, extra or different.
 func (t *Table) Differs() bool { return t.Missing+t.Extra+t.Different > 0 }
@@ -88,7 +91,7 @@ type Set struct {
 	examples map[uint64]Example
 	shown    map[Kind]int
 	changed  int64
-	lowest   map[string]string // see Table.LowestExtra
+	spans    map[string]Span // see Table.ExtraSpans
 }
 
 type counts struct {
@@ -98,7 +101,7 @@ type counts struct {
 
 // NewSet returns the set of a table. If none of its columns is of the key, all are.
 func NewSet(name string, columns []Column) *Set {
-	s := &Set{name: name, columns: slices.Clone(columns), seed: maphash.MakeSeed(), found: map[uint64]counts{}, examples: map[uint64]Example{}, shown: map[Kind]int{}, lowest: map[string]string{}}
+	s := &Set{name: name, columns: slices.Clone(columns), seed: maphash.MakeSeed(), found: map[uint64]counts{}, examples: map[uint64]Example{}, shown: map[Kind]int{}, spans: map[string]Span{}}
 	if !slices.ContainsFunc(columns, func(c Column) bool { return c.IsKey }) {
 		for i := range s.columns {
 			s.columns[i].IsKey = true
@@ -112,7 +115,7 @@ func (s *Set) Add(want, has Row) {
 	row, example := want, Example{Kind: Different}
 	if want == nil {
 		row, example.Kind = has, Extra
-		s.noteLowest(has)
+		s.widenSpans(has)
 	} else if has == nil {
 		example.Kind = Missing
 	}
@@ -137,11 +140,16 @@ func (s *Set) Add(want, has Row) {
 	s.examples[id] = example
 }
 
-func (s *Set) noteLowest(row Row) {
+func (s *Set) widenSpans(row Row) {
 	for i, c := range s.columns {
-		if lowest, has := s.lowest[c.Name]; row[i] != nil && (!has || *row[i] < lowest) {
-			s.lowest[c.Name] = *row[i]
+		if row[i] == nil {
+			continue
 		}
+		span, has := s.spans[c.Name]
+		if !has {
+			span.Lowest = *row[i]
+		}
+		s.spans[c.Name] = Span{min(span.Lowest, *row[i]), max(span.Highest, *row[i])}
 	}
 }
 
@@ -198,7 +206,7 @@ func (s *Set) Exclude(row Row) {
 
 // Table returns the result.
 func (s *Set) Table() Table {
-	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, LowestExtra: s.lowest}
+	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, ExtraSpans: s.spans}
 	for _, n := range s.found {
 		t.Missing, t.Extra, t.Different = t.Missing+int64(n.missing), t.Extra+int64(n.extra), t.Different+int64(n.different)
 	}

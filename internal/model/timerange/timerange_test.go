@@ -33,3 +33,29 @@ func TestARangeHasEachPeriodThatItOverlaps(t *testing.T) {
 		}
 	}
 }
+
+func TestRowsOfFirstDaysAreThoseOfWeeksOrMonths(t *testing.T) {
+	since, _ := TimeOf("2026-03-19")
+	for _, c := range []struct {
+		rows []string
+		want string
+	}{
+		{nil, "2026-03-19"},
+		{[]string{"2026-03-01"}, "2026-03-01"},
+		{[]string{"2026-04-01", "2026-02-01"}, "2026-03-01"},
+		{[]string{"2026-03-02", "2026-03-23"}, "2026-03-16"},
+		{[]string{"2026-03-06", "2026-03-13"}, "2026-03-13"},
+		{[]string{"2026-03-02"}, "2026-03-19"},
+		{[]string{"2026-03-01", "2026-03-02"}, "2026-03-19"},
+		{[]string{"2026-03-01T08:00:00Z"}, "2026-03-19"},
+	} {
+		var s Spacing
+		for _, row := range c.rows {
+			at, _ := TimeOf(row)
+			s.Add(at)
+		}
+		if got := (Column{IsDate: true}).Bound(s.Begun(since)).Value; got != c.want {
+			t.Errorf("rows of %v: the period has begun at %s, not at %s", c.rows, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package verify
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/rowdiff"
+	"github.com/gstorm/gstorm/internal/model/timerange"
+)
+
+// This file says which rows of a table were left out of its comparison or repair, because of their times.
+
+// sinceAfterGap is the advice if nobody knows until when input is gone.
+const sinceAfterGap = "verify with a --since after the last row of the input that is gone"
+
+// noteBeginning protects the rows of a table whose input may be gone, by the earliest time of its result.
+//
+// That time is only the beginning of the history if the table has no extra row after it. Otherwise it may be that of a single late row,
+// and the extra rows may be right ones from the days in between.
+func (v *verification) noteBeginning(o *Output, result history.Result) {
+	if result.Earliest == nil {
+		return
+	}
+	earliest := result.Earliest.Field + " " + result.Earliest.Value
+	hasOlder, hasLater := extraRowsAround(o.Tables, result.Earliest)
+	hasLater = hasLater && v.beginsBefore(o, result.Earliest) // otherwise --since says that the later rows have their input
+	if result.SkipsEarliest {
+		advice := "--since " + result.Next.Value + " leaves them out"
+		if hasLater {
+			advice = "A later --since leaves them out"
+		}
+		o.Skipped = fmt.Sprintf("its rows up to %s, where the history begins, because they may lack input that is gone. %s, and --accept gaps compares them if you know that they are whole", earliest, advice)
+	}
+	switch {
+	case hasLater && (hasOlder || result.SkipsEarliest):
+		o.mayLoseRows = true
+		o.Notes = append(o.Notes, fmt.Sprintf("no repair is offered, because it may delete right rows: the history begins with %s, but that may be a late row, and the input of later rows may be gone too. To get one, %s",
+			earliest, sinceAfterGap))
+	case hasOlder:
+		o.reliableFrom = result.Next.Value
+		o.Notes = append(o.Notes, fmt.Sprintf("it has rows from before %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone", earliest))
+	}
+}
+
+// beginsBefore reports whether the range of an output begins before a time.
+func (v *verification) beginsBefore(o *Output, bound *history.Bound) bool {
+	at, _ := timerange.TimeOf(bound.Value) // it is a time
+	return slices.ContainsFunc(v.plan.Rebuild().Exits, func(e plan.Exit) bool { return e.To == o.id && e.Range != nil && e.Range.From < at })
+}
+
+// extraRowsAround reports whether some tables have an extra row before a time, and one after it.
+func extraRowsAround(tables []rowdiff.Table, bound *history.Bound) (hasOlder, hasLater bool) {
+	at, _ := timerange.TimeOf(bound.Value) // it is a time
+	for _, t := range tables {
+		if t.Extra == 0 {
+			continue
+		}
+		span := t.ExtraSpans[bound.Field]
+		if lowest, isTime := timerange.TimeOf(span.Lowest); isTime && lowest < at {
+			hasOlder = true
+		}
+		if highest, isTime := timerange.TimeOf(span.Highest); isTime && highest > at {
+			hasLater = true
+		}
+	}
+	return hasOlder, hasLater
+}
+
+// noteOwnPeriod keeps a table from being called equal if the user's code computes its weeks or months, and --since is inside of one.
+func (v *verification) noteOwnPeriod(o *Output, result history.Result) {
+	if begun := result.PeriodBegun; begun != nil && o.Skipped == "" && v.plan.HasOwnPeriod(o.id) {
+		o.Skipped = fmt.Sprintf("its rows with %[1]s %[2]s. Your code computes %[1]s, and its values are those of weeks or months, so these rows overlap the range: write --since %[2]s",
+			begun.Field, begun.Value)
+	} else if doubt := v.plan.UnknownPeriod(o.id); doubt != "" {
+		o.Notes = append(o.Notes, doubt)
+	}
+}
