@@ -225,7 +225,7 @@ func sorted(a []any, declared value.Type) any {
 	if byKeys {
 		a[0] = nil // the library only checks the direction
 	}
-	result, _, err := builtin.Builtins[builtin.Index["sort"]].Safe(a...)
+	result, _, err := builtin.Builtins[builtin.Index["sort"]].Safe(noLimit, a...)
 	must(err)
 	if !byKeys {
 		return result

@@ -1,6 +1,7 @@
 package expression
 
 import (
+	"math"
 	"slices"
 	"strconv"
 
@@ -18,6 +19,12 @@ import (
 	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
+// unlimitedFunctions are exempt from the library's memory limit, which would refuse a field of a megabyte.
+var unlimitedFunctions = []string{"string", "split", "splitAfter", "replace", "join", "toJSON", "toBase64"}
+
+// noLimit is a memory limit that no call reaches.
+const noLimit = math.MaxInt
+
 // libraryFunction returns a function of the library, or nil if it needs the virtual machine for a closure or for its memory limit.
 func libraryFunction(name string) func(a []any) any {
 	switch f := builtin.Builtins[builtin.Index[name]]; {
@@ -26,6 +33,12 @@ func libraryFunction(name string) func(a []any) any {
 	case f.Func != nil:
 		return func(a []any) any {
 			result, err := f.Func(a...)
+			must(err)
+			return result
+		}
+	case slices.Contains(unlimitedFunctions, name):
+		return func(a []any) any {
+			result, _, err := f.Safe(noLimit, a...)
 			must(err)
 			return result
 		}
@@ -90,7 +103,7 @@ func (l *lowering) fieldsIn(node ast.Node) (fields []term, readsAll bool) {
 	return fields, uses > 0
 }
 
-// insertCallbacks replaces the nodes that have a rule by calls of it.
+// insertCallbacks replaces the nodes that have a rule by calls of it, and calls unlimitedFunctions outside of the machine.
 func (l *lowering) insertCallbacks(root *ast.Node) {
 	var edits []func() // made afterwards, because the types of operands follow from the original tree
 	replace := func(node *ast.Node, compute eval.Func, operands ...*ast.Node) {
@@ -107,6 +120,12 @@ func (l *lowering) insertCallbacks(root *ast.Node) {
 	ast.Walk(root, visitor(func(node *ast.Node) {
 		if r := l.ruleOf(*node); r != nil {
 			replace(node, r.function(), r.operands...)
+		} else if n, isBuiltin := (*node).(*ast.BuiltinNode); isBuiltin && slices.Contains(unlimitedFunctions, n.Name) {
+			var operands []*ast.Node
+			for i := range n.Arguments {
+				operands = append(operands, &n.Arguments[i])
+			}
+			replace(node, libraryFunction(n.Name), operands...)
 		}
 		switch n := (*node).(type) {
 		case *ast.MemberNode:

@@ -138,3 +138,23 @@ func TestExactResults(t *testing.T) {
 		}
 	}
 }
+
+func TestFunctionsOfTextsTakeLargeFields(t *testing.T) {
+	fields := gstorm.Fields{"a"}
+	large := strings.Repeat("x,", 2_000_000)
+	for text, want := range map[string]int{
+		"split(a, ',')": 2_000_001, "splitAfter(a, ',')": 2_000_001, "replace(a, ',', ', ')": 6_000_000, "join([a, a])": 8_000_000,
+		"string([a])": 4_000_002, "toJSON([a])": 4_000_008, "toBase64(a)": 5_333_336,
+	} {
+		for _, text := range []string{"len(" + text + ")", "map([0], len(" + text + "))[0]"} {
+			e, err := expression.Compile(text, []gstorm.Fields{fields})
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, err := (&expression.Row{Tuple: &gstorm.Tuple{Source: &gstorm.Source{Fields: fields}, Values: []any{large}}}).Value(e)
+			if err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
+				t.Errorf("%s is %v, %v; want %d", text, got, err, want)
+			}
+		}
+	}
+}

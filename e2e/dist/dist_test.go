@@ -142,7 +142,7 @@ func TestWhatCannotBeBuiltGetsOneMessage(t *testing.T) {
 		}
 	}
 	for command, want := range map[string]string{
-		`"$REPOSITORY/scripts/build-program" gstorm`:                                                          "Go is not on the PATH: install Go 1.26 or later, or install a package of a release",
+		`"$REPOSITORY/scripts/build-program" gstorm`:                                                          "Go is not on the PATH: install Go 1.27 or later, or install a package of a release",
 		`echo "gem 'gstorm', path: '$REPOSITORY'" >Gemfile && bundle install >log 2>&1 && bundle exec gstorm`: "this gem has no program, because Bundler builds it only for a git source",
 	} {
 		if out := m.sh(t, t.TempDir(), "! { "+command+"; } 2>&1"); !strings.Contains(out, want) || strings.Count(out, "\n") != 1 {
