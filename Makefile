@@ -124,12 +124,11 @@ lint-go: ## golangci-lint with errcheck, go vet, ineffassign, staticcheck and go
 
 .PHONY: lint-javascript
 lint-javascript: ## ESLint for the JavaScript library and the web page; TypeScript checks the library, its README's code and the examples
-	@scripts/setup node npm
+	@scripts/setup current-node npm
 	tools=$$(scripts/setup-libraries lint-javascript)/lint-javascript/node_modules && cd adapters/javascript && \
 		node $$tools/eslint/bin/eslint.js --cache --cache-strategy content --cache-location $(LINT_CACHE)/eslint/ . && \
-		for project in . test; do \
-			node $$tools/typescript/bin/tsc -p $$project --typeRoots $$tools/@types --incremental --tsBuildInfoFile $(LINT_CACHE)/tsc/$$project/info || exit 1; \
-		done && \
+		node $$tools/typescript-for-jsdoc/bin/tsc -p . --typeRoots $$tools/@types --incremental --tsBuildInfoFile $(LINT_CACHE)/tsc/library && \
+		node $$tools/typescript/bin/tsc -p test --typeRoots $$tools/@types --incremental --tsBuildInfoFile $(LINT_CACHE)/tsc/test-project && \
 		cd ../../ui/page && node $$tools/eslint/bin/eslint.js --cache --cache-strategy content --cache-location $(LINT_CACHE)/eslint/ .
 
 # Shell scripts have no ending; those of deploy are parts that get their variables when they are sent to a machine.

@@ -51,7 +51,8 @@ var table = []suite{
 		prefix: "scripts/with postgresql=18", setup: "libraries minitest duckdb servers",
 	},
 	{name: "ruby-3.4", level: again, targets: "test-ruby", prefix: "scripts/with ruby=3.4"},
-	{name: "python-3.14", level: again, targets: "test-python", prefix: "scripts/with python=3.14"},
+	{name: "python-3.9", level: again, targets: "test-python", prefix: "scripts/with python=3.9"},
+	{name: "node-18", level: again, targets: "test-javascript", prefix: "scripts/with nodejs=18"},
 	// Some of its tests are not compiled with the race detector.
 	{name: "rights", level: again, packages: "cluster/agent", setup: "libraries"},
 	// It keeps all cores busy, and starves the suites beside it until their own deadlines pass.

@@ -166,7 +166,9 @@ def _timestamp(value: Any) -> Any:
 def _truncating(micros: int) -> Cast:
     def cast(value: Any) -> Any:
         value = _timestamp(value)
-        extra = 0 if value is None else value.microsecond % micros
+        if value is None:
+            return None
+        extra = value.microsecond % micros
         return value.replace(microsecond=value.microsecond - extra) if extra else value
 
     return cast
@@ -187,7 +189,7 @@ def _interval(text: Any) -> Any:
     if isinstance(text, str) and text.endswith(" seconds"):  # as a query without declared types writes it
         text = f"PT{text[:-len(' seconds')]}S"
     value = read_interval(text)
-    if value is text and not _LONG_INTERVAL.fullmatch(text):
+    if isinstance(value, str) and not _LONG_INTERVAL.fullmatch(value):
         raise ValueError
     return value
 

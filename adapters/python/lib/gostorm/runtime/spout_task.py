@@ -194,7 +194,8 @@ class SpoutTask(Task):
         """Returns an iterator over the result of each_tuple. An async iterable runs until its next element at each step."""
         if hasattr(iterable, "__aiter__"):
             return self.event_loop().elements(iterable)
-        return iter(iterable)
+        elements: Iterator[Any] = iter(iterable)
+        return elements
 
     def emit_one(self, output: Any, origin: Any) -> None:
         """Emits a tuple that next_tuple has returned or each_tuple has yielded. origin: that function or generator."""

@@ -199,7 +199,7 @@ class StateTask(BoltTask):
                 self._emitted = False
                 component._gostorm_entry = entry
                 try:
-                    if is_text:
+                    if is_text and call_with_values is not None:
                         output = call_with_values(values)
                     elif len(values) != arity:
                         output = call(source.numbered(number, values))

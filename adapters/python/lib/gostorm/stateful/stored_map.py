@@ -18,10 +18,12 @@ class _Keyed(Stored):
     """Has an entry for each name: a rank, by which restore finds the order of insertion again, and an item."""
 
     def __iter__(self) -> Iterator[Any]:
-        return iter(self._data)
+        names: Iterator[Any] = iter(self._data)
+        return names
 
     def __reversed__(self) -> Iterator[Any]:
-        return reversed(self._data)
+        names: Iterator[Any] = reversed(self._data)
+        return names
 
     def __contains__(self, name: object) -> bool:
         return name in self._data
