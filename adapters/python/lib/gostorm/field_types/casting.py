@@ -12,6 +12,7 @@ from gostorm.emit import as_mapping
 from gostorm.errors import EmitError
 from gostorm.field_types.scalars import decimal_text, parse_datetime, parse_time, read_interval
 from gostorm.field_types.type_text import type_text
+from gostorm.newer_values import DICTS
 from gostorm.protocol.wire_values import text_of, value_of
 
 Cast = Callable[[Any], Any]
@@ -195,7 +196,7 @@ def _interval(text: Any) -> Any:
 
 
 def _string(value: Any) -> str:
-    if isinstance(value, (list, dict, bytes)):
+    if isinstance(value, (list, bytes, DICTS)):
         raise TypeError
     return value if type(value) is str else text_of(value, str)
 

@@ -12,6 +12,8 @@ import decimal
 import typing
 from typing import Any
 
+from gostorm.newer_values import resolved
+
 
 def evaluated(text: str, module: dict[str, Any]) -> Any:
     """Returns the annotation that a text stands for in a module; Any if it has no meaning there."""
@@ -36,7 +38,7 @@ def _value(node: ast.expr, module: dict[str, Any]) -> Any:
     if isinstance(node, ast.Attribute):
         return getattr(_value(node.value, module), node.attr, None) or _standard(node.attr)
     if isinstance(node, ast.Name):
-        return module[node.id] if node.id in module else _standard(node.id)
+        return resolved(module[node.id]) if node.id in module else _standard(node.id)
     return Any
 
 

@@ -8,6 +8,7 @@ from typing import Any, Callable
 
 from gostorm.emit import as_mapping
 from gostorm.field_types.scalars import interval_text, parse_datetime, parse_time, read_interval
+from gostorm.newer_values import DICTS
 from gostorm.protocol.data_values import MISSING
 
 _LEAVES = frozenset((str, int, float, bool, type(None), bytes))
@@ -41,7 +42,7 @@ def tagged_decimals(value: Any) -> Any:
     """Returns a value in which only the decimals are tags. Times stay strings between named steps: programs parse them."""
     if isinstance(value, (list, tuple)):
         return [tagged_decimals(inner) for inner in value]
-    if isinstance(value, dict):
+    if isinstance(value, DICTS):
         return {key: tagged_decimals(inner) for key, inner in value.items()}
     return tagged(value) if isinstance(value, Decimal) else value
 

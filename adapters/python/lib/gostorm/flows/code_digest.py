@@ -13,6 +13,8 @@ from types import FunctionType, ModuleType
 from typing import Any
 from zlib import crc32
 
+from gostorm.newer_values import DICTS, resolved
+
 MOST_ITEMS = 1000
 MOST_LEVELS = 4
 CLOCK = re.compile(r"\.(now|utcnow|today)\(|\btime\.time\(")
@@ -53,10 +55,10 @@ def _source(function: FunctionType) -> str:
 def _outer_values(function: FunctionType, directory: str) -> list[Any]:
     """Returns the values of a function's globals, defaults and closure, and what it names of the environment and a directory."""
     names = function.__code__.co_names
-    values = [function.__globals__.get(name) for name in names]
+    values = [resolved(function.__globals__.get(name)) for name in names]
     for module in [value for value in values if isinstance(value, ModuleType)]:
         if _is_from(module, directory):
-            values.extend(map(vars(module).get, names))
+            values.extend(resolved(vars(module).get(name)) for name in names)
     if "environ" in names or "getenv" in names:
         values.extend(environ.get(name) for name in function.__code__.co_consts if isinstance(name, str) and name.isidentifier())
     values.extend(function.__defaults__ or ())
@@ -93,7 +95,7 @@ def _text(value: Any, depth: int = 0) -> str:
             return repr(value)
         except ValueError:  # a number with more digits than Python prints
             return str(hash(value))
-    if type(value) not in (list, tuple, set, frozenset, dict) or depth >= MOST_LEVELS or len(value) > MOST_ITEMS:
+    if type(value) not in (list, tuple, set, frozenset, *DICTS) or depth >= MOST_LEVELS or len(value) > MOST_ITEMS:
         return ""
-    items = [_text(item, depth + 1) for item in (value.items() if isinstance(value, dict) else value)]
+    items = [_text(item, depth + 1) for item in (value.items() if isinstance(value, DICTS) else value)]
     return ",".join(sorted(items) if isinstance(value, (set, frozenset)) else items)

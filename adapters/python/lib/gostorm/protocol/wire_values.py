@@ -15,6 +15,7 @@ from json.encoder import c_make_encoder, encode_basestring_ascii  # type: ignore
 
 from gostorm.emit import model_fields
 from gostorm.errors import EmitError
+from gostorm.newer_values import DICTS
 from gostorm.protocol.data_values import MISSING, duration, plain_data, type_name
 
 TYPE_CHECKING = False
@@ -227,7 +228,7 @@ def _plain(value: Any, path: str, depth: int) -> Any:
         return value
     if isinstance(value, (list, tuple)):
         return [_plain(inner, f"{path}[{index}]", depth + 1) for index, inner in enumerate(value)]
-    if isinstance(value, dict):
+    if isinstance(value, DICTS):
         return {_key(key, path): _plain(inner, f"{path}[{key!r}]", depth + 1) for key, inner in value.items()}
     try:
         inner = plain_object(value)
