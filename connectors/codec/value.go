@@ -86,7 +86,7 @@ func appendJSON(dst []byte, value any) ([]byte, error) {
 func checkingText(format line.Format) line.Format {
 	return func(dst []byte, t *gstorm.Tuple, fields []string) ([]byte, error) {
 		encoded, err := format(dst, t, fields)
-		if err != nil || !bytes.Contains(encoded[len(dst):], []byte(`\ufffd`)) { // what package json writes for an invalid byte
+		if err != nil || !hasReplacement(encoded[len(dst):]) {
 			return encoded, err
 		}
 		values, err := chosen(t, fields)
@@ -95,6 +95,11 @@ func checkingText(format line.Format) line.Format {
 		}
 		return encoded, err
 	}
+}
+
+// hasReplacement reports whether JSON has what the encoders write for an invalid byte: U+FFFD, which only some of them escape.
+func hasReplacement(text []byte) bool {
+	return bytes.Contains(text, []byte(`\ufffd`)) || bytes.Contains(text, []byte("\ufffd"))
 }
 
 // hasInvalidText reports whether a value has a string that is not UTF-8.

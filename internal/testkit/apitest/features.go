@@ -76,6 +76,10 @@ func promoted(s *types.Struct, seen map[*types.Struct]bool) []*types.Var {
 // spell writes a type without aliases, names of parameters and packages of the module.
 func spell(t types.Type) string {
 	switch t := types.Unalias(t).(type) {
+	case *types.Named:
+		if t.String() == "encoding/json/jsontext.Value" {
+			return "json.RawMessage" // its alias since Go 1.27, by which the releases know it
+		}
 	case *types.Pointer:
 		return "*" + spell(t.Elem())
 	case *types.Slice:

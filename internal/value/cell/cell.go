@@ -36,11 +36,13 @@ type Sink interface {
 
 // Marshal returns the JSON text of a state's value, which is not nil, or of the value in a Cell. It also uses the methods of types that write
 // themselves only by pointers, such as big.Int: encoding/json would find no such method for a value that is in an interface.
-func Marshal(value any) ([]byte, error) {
+func Marshal(value any) ([]byte, error) { return json.Marshal(pointerTo(value)) }
+
+func pointerTo(value any) any {
 	if c, ok := value.(Cell); ok {
-		return json.Marshal(c.Pointer())
+		return c.Pointer()
 	}
 	p := reflect.New(reflect.TypeOf(value))
 	p.Elem().Set(reflect.ValueOf(value))
-	return json.Marshal(p.Interface())
+	return p.Interface()
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"fmt"
 	"reflect"
 	"sync"
@@ -12,7 +14,7 @@ import (
 // Inexact says what would be different if a value or Cell were decoded from its text, which Marshal has returned, and how to avoid that;
 // "": nothing. It trusts types that write and read themselves.
 func Inexact(value any, text []byte) string {
-	if bytes.Contains(text, []byte(`\ufffd`)) { // a valid U+FFFD is not escaped
+	if bytes.Contains(text, []byte("\ufffd")) && hasInvalidText(value) {
 		return "JSON replaces the bytes of a string that are not UTF-8: use []byte"
 	}
 	c, ok := value.(Cell)
@@ -20,6 +22,12 @@ func Inexact(value any, text []byte) string {
 		return inAny(value)
 	}
 	return inValue(reflect.ValueOf(c.Pointer()).Elem())
+}
+
+// hasInvalidText reports whether Marshal has replaced bytes of a value, rather than copied a valid U+FFFD.
+func hasInvalidText(value any) bool {
+	_, err := jsonv2.Marshal(pointerTo(value), json.DefaultOptionsV1(), jsontext.AllowInvalidUTF8(false))
+	return err != nil
 }
 
 // inAny is Inexact for a value that is decoded into an empty interface.
