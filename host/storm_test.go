@@ -40,8 +40,11 @@ func keeping(t *testing.T, b *gstorm.Builder, starter *hosttest.Starter, tuples 
 	t.Helper()
 	b.ShellSpout("spout", "spout").Output("default", "n")
 	b.ShellBolt("bolt", "bolt").Output("default", "n").From("spout", "", gstorm.Shuffle)
-	w, ended := withChildren(t, b, starter), make(chan error)
-	go func() { ended <- w.Run(t.Context()) }()
+	w, ended := withChildren(t, b, starter), make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = w.Run(t.Context()) // the end of the test cancels it
+	}()
 	t.Cleanup(func() { <-ended })
 	for n := range tuples {
 		time.Sleep(100 * time.Millisecond) // on the virtual clock

@@ -109,7 +109,7 @@ func TestRecordsAreReadHoweverTheyAreSaved(t *testing.T) {
 		"other lines": {text: "# from yesterday\n" + `{"a":"x","n":1}` + "\n[INFO] done\n" + `{"a":"y","n":2}`, want: []string{one, two}, losses: []string{
 			"FILE, line 1: it is not JSON: invalid character '#' looking for beginning of value", "FILE, line 3: it is not JSON: invalid character 'I' looking for beginning of value"}},
 		"large numbers, and a key twice": {text: `{"a":1,"a":12345678901234567890,"n":1e400}`, want: []string{`[12345678901234567890,1e400]`}},
-		"nested far too deep":            {text: strings.Repeat(`{"a":`, 200_000) + "1" + strings.Repeat("}", 200_000) + "\n" + `{"a":"y","n":2}`, want: []string{two}, losses: []string{"FILE, line 1: it is not JSON: invalid character '{' exceeded max depth"}},
+		"nested far too deep":            {text: strings.Repeat(`{"a":`, 200_000) + "1" + strings.Repeat("}", 200_000) + "\n" + `{"a":"y","n":2}`, want: []string{two}, losses: []string{"FILE, line 1: it is not JSON: exceeded max depth"}},
 		"nested too deep for a tuple":    {text: `{"a":` + strings.Repeat("[", 1000) + strings.Repeat("]", 1000) + "}\n" + `{"a":"y","n":2}`, want: []string{two}, losses: []string{"FILE, line 1: it is nested deeper than 990 levels, the limit for tuples"}},
 		"Latin-1": {text: "{\"a\":\"x\",\"n\":1}\n{\"a\":\"\xFC\"}", want: []string{one}, losses: []string{
 			"FILE, line 2: byte 7 (0xFC) is not UTF-8; it looks like Windows-1252: set the option encoding, for example encoding: windows-1252"}},

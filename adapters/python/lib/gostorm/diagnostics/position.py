@@ -108,7 +108,7 @@ def value_returns(code: Any) -> set[int]:
             is_nothing = False
         if step.opname.startswith("RETURN_") and step.opname != "RETURN_GENERATOR" and not is_nothing:
             lines.add(line)
-        before = step if step.opname == "LOAD_CONST" else None
+        before = step if step.opname in ("LOAD_CONST", "LOAD_COMMON_CONSTANT") else None
     return lines
 
 

@@ -1,6 +1,7 @@
 """Reports background work that is cut off when the process ends."""
 from __future__ import annotations
 
+import io
 import os
 import stat
 import sys
@@ -55,8 +56,6 @@ def terminate_children() -> None:
 def flush_files() -> None:
     """Writes the buffers of files that user code has open. Closes compressed files, because their end would be missing. Called
     when no other thread writes any more."""
-    import io
-
     for file in objects_of(io.TextIOWrapper):
         _finish_file(file, file.flush)
     for module, name in (("gzip", "GzipFile"), ("bz2", "BZ2File"), ("lzma", "LZMAFile")):
