@@ -117,6 +117,14 @@ func typesOf(t *table) columnTypes {
 	return types
 }
 
+// after adds the columns that only some earlier types have as dropped ones, and returns the types.
+func (types columnTypes) after(earlier columnTypes) columnTypes {
+	for name := range earlier {
+		types[name] = cmp.Or(types[name], dropped)
+	}
+	return types
+}
+
 // alter notes the new types of a table, and reports values that have changed without a change of their rows.
 func (c *changes) alter(ctx context.Context, t *table, at offset, e effect, strict bool) error {
 	if capture.HasCatalogTypes(c.values) {
@@ -151,8 +159,11 @@ func (c *changes) alter(ctx context.Context, t *table, at offset, e effect, stri
 			return err
 		}
 	}
-	c.announce(t, at.withColumns(t, types), e.columns)
-	return nil
+	described, err := c.withCurrentColumns(ctx, t)
+	if err == nil {
+		c.announce(described, at.withColumns(t, types), e.columns)
+	}
+	return err
 }
 
 // apply changes the types, and says what happens to the values of existing rows; "": nothing. named says whether the option fields has

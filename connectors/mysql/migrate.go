@@ -29,6 +29,9 @@ func (c *changes) announce(t *table, at offset, altered []columnChange) {
 	for _, name := range spelledNames(t, types, altered) {
 		declared := types[strings.ToLower(name)]
 		own := tableschema.Column{Name: name, Type: strings.TrimSuffix(string(declared), notNull), NotNull: declared.required()}
+		if known := t.column(name); known != nil {
+			own.CollationName = known.collation
+		}
 		for _, clause := range altered {
 			if isRenamed := clause.from != "" && !strings.EqualFold(clause.from, name); isRenamed && strings.EqualFold(clause.to, name) {
 				own.Former = append(own.Former, clause.from)
@@ -40,6 +43,23 @@ func (c *changes) announce(t *table, at offset, altered []columnChange) {
 	at.table = t.name
 	old := record{&shape{names: []string{rowkind.Schema}, plain: true}, []any{definition.Only(c.fields).String()}}
 	c.send(at, change{operation: rowkind.Schema, timestamp: time.Now().UnixMilli(), old: old, copied: true})
+}
+
+// withCurrentColumns returns a table for announce, with the columns that the catalog has now. A statement does not name their default collation.
+func (c *changes) withCurrentColumns(ctx context.Context, t *table) (*table, error) {
+	if !capture.PolicyOf(c.task, c.values).Describes {
+		return t, nil
+	}
+	now, err := describe(ctx, c.db, t.tableName)
+	if code(err) == protocol.ER_NO_SUCH_TABLE { // a later statement reports that
+		return t, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	current := *t
+	current.columns = slices.Concat(now.columns, t.columns)
+	return &current, nil
 }
 
 // spelledNames returns the names of the columns in types, in the order and case that the catalog or the clauses have.
@@ -64,6 +84,13 @@ func spelledNames(t *table, types columnTypes, altered []columnChange) (names []
 // ReadCopy implements sinkcore.Migrator.
 func (w *writer) ReadCopy(ctx context.Context, name string) (tableschema.Copy, error) {
 	target := tableschema.Copy{Table: tableschema.Table{Dialect: tableschema.MySQL}, Quoted: w.db.nameOf(name).quoted()}
+	collations, err := w.db.query(ctx, "SHOW COLLATION LIKE 'utf8mb4%'")
+	if err != nil {
+		return target, err
+	}
+	for _, row := range collations {
+		target.Collations = append(target.Collations, row[0])
+	}
 	t, err := describe(ctx, w.db, w.db.nameOf(name))
 	if code(err) == protocol.ER_NO_SUCH_TABLE {
 		return target, nil

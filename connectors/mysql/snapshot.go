@@ -218,7 +218,7 @@ func (c *changes) catchUp(ctx context.Context) error {
 		}
 		*t = *now
 		if len(c.segments(t)) == 0 {
-			at = at.withColumns(t, typesOf(t))
+			at = at.withColumns(t, typesOf(t).after(at.Source.Columns[t.String()]))
 			c.announce(t, at, nil)
 		}
 	}

@@ -41,6 +41,10 @@ var railsMigrations = []railsMigration{
 	{"add_column of JSON", `ALTER TABLE customers ADD settings JSONB DEFAULT '{"a":1}'`, `ALTER TABLE customers ADD settings JSON DEFAULT ('{"a":1}')`},
 	{"remove_column", "ALTER TABLE customers DROP COLUMN city; INSERT INTO customers (id, name) VALUES (4, 'dan')", ""},
 	{"a column is added and removed", "ALTER TABLE customers ADD draft INT; UPDATE customers SET draft = 1; ALTER TABLE customers DROP COLUMN draft", ""},
+	{"a column for later removal", "ALTER TABLE customers ADD fax VARCHAR(9); UPDATE customers SET fax = '555'", ""},
+	{"that column is removed", "ALTER TABLE customers DROP COLUMN fax; UPDATE customers SET name = 'danny' WHERE id = 4", ""},
+	{"a new snapshot follows", "ALTER TABLE customers ADD visits INT DEFAULT 1 NOT NULL", ""},
+	{"that column is added again", "ALTER TABLE customers ADD fax VARCHAR(9)", ""},
 	{"a column is replaced", "ALTER TABLE orders ADD cents BIGINT; UPDATE orders SET cents = price * 10000; ALTER TABLE orders DROP COLUMN price; ALTER TABLE orders RENAME COLUMN cents TO price", ""},
 }
 

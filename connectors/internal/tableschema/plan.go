@@ -23,6 +23,8 @@ type Step struct {
 type Copy struct {
 	Table         // without columns if it does not exist
 	Quoted string // its name for SQL
+	// Collations has those of utf8mb4 that its server knows, if that is MySQL.
+	Collations []string
 }
 
 // Follow returns the steps after which a copy takes the rows of a source. previous is the source's last definition, and may be nil.
@@ -93,11 +95,28 @@ func (c Copy) definition(column Column, source *Table) string {
 	declared := c.Dialect.typeFor(column, source.Dialect, isKey)
 	switch {
 	case c.Dialect == MySQL && !isKey:
-		declared += " NULL"
+		declared += c.collationFor(column, declared) + " NULL"
 	case c.Dialect == MySQL && MySQL.capacityOf(Column{Type: declared}).family == text: // keys that differ in case are different rows
 		declared += " CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"
 	}
 	return strings.TrimSpace(c.quote(column.Name) + " " + declared)
+}
+
+// collationFor returns the clauses by which a column with some type compares texts like its source in MySQL; "": it has the default.
+// The copy has utf8mb4, so another character set gets the collation with the same rules.
+func (c Copy) collationFor(column Column, declared string) string {
+	_, rules, isKnown := strings.Cut(column.CollationName, "_")
+	if c.Dialect != MySQL || !isKnown || MySQL.capacityOf(Column{Type: declared}).family != text {
+		return ""
+	}
+	const clauses = " CHARACTER SET utf8mb4 COLLATE "
+	switch name := "utf8mb4_" + rules; {
+	case slices.Contains(c.Collations, name):
+		return clauses + name
+	case strings.HasSuffix(name, "_bin") || strings.HasSuffix(name, "_cs"):
+		return clauses + "utf8mb4_bin"
+	}
+	return ""
 }
 
 func (c Copy) create(source *Table) string {
@@ -166,6 +185,9 @@ func (c Copy) alter(own, column Column, previous, source *Table) (steps []Step) 
 		steps = []Step{{SQL: c.retype(own, "")}}
 	case has.rounds(needs), was != nil && isConverted(has, needed, needs):
 		own.Type, own.Collation = c.Dialect.typeFor(column, source.Dialect, isKey), ""
+		if !isKey {
+			own.Collation = c.collationFor(column, own.Type)
+		}
 		steps = []Step{{SQL: c.retype(own, fmt.Sprintf(" USING %s::%s", c.quote(own.Name), own.Type)), Rounds: rounds, ConvertsKey: isKey}}
 		if !isKey {
 			steps[0].Otherwise = c.setAside(own, column, source)

@@ -39,7 +39,7 @@ func TestAColumnFollowsItsType(t *testing.T) {
 		{MySQL, PostgreSQL, "enum('a')", "enum('a','b')", "text", "", false},
 		{MySQL, SQLite, "int", "text", "", "", false},
 	} {
-		steps := Copy{*tableOf(c.target, c.inCopy), "t"}.Follow(tableOf(c.source, c.before), tableOf(c.source, c.now))
+		steps := Copy{Table: *tableOf(c.target, c.inCopy), Quoted: "t"}.Follow(tableOf(c.source, c.before), tableOf(c.source, c.now))
 		isRight := len(steps) == 1 && c.want != "" && strings.HasSuffix(steps[0].SQL, c.want) && steps[0].Rounds == c.rounds
 		if !isRight && (len(steps) > 0 || c.want != "") {
 			t.Errorf("%+v: the steps are %+v", c, steps)
@@ -56,7 +56,7 @@ func TestACreatedTableNeedsNoFurtherStep(t *testing.T) {
 		for _, target := range []Dialect{PostgreSQL, MySQL, SQLite} {
 			for _, declared := range types {
 				table := tableOf(source, declared)
-				created := Copy{*tableOf(target, target.typeFor(table.Columns[1], source, false)), "t"}
+				created := Copy{Table: *tableOf(target, target.typeFor(table.Columns[1], source, false)), Quoted: "t"}
 				if steps := created.Follow(table, table); len(steps) > 0 {
 					t.Errorf("%s of %s in %s: %+v", declared, source, target, steps)
 				}
@@ -69,7 +69,7 @@ func TestANameStaysTextInAStatement(t *testing.T) {
 	source := tableOf(PostgreSQL, "text")
 	source.Columns[1].Name = "a\"`; DROP TABLE t"
 	for dialect, want := range map[Dialect]string{PostgreSQL: "\"a\"\"`; DROP TABLE t\" text", MySQL: "`a\"``; DROP TABLE t` longtext"} {
-		if steps := (Copy{Table{Dialect: dialect}, "t"}).Follow(nil, source); !strings.Contains(steps[0].SQL, want) {
+		if steps := (Copy{Table: Table{Dialect: dialect}, Quoted: "t"}).Follow(nil, source); !strings.Contains(steps[0].SQL, want) {
 			t.Errorf("the statement is %s", steps[0].SQL)
 		}
 	}
@@ -80,8 +80,27 @@ func TestANewColumnWithTheNameOfADroppedOneGetsItsOwnType(t *testing.T) {
 	without := *first
 	without.Columns = first.Columns[:1]
 	previous := without.After(first).After(without.After(first))
-	steps := Copy{*first, "t"}.Follow(previous, again.After(previous))
+	steps := Copy{Table: *first, Quoted: "t"}.Follow(previous, again.After(previous))
 	if len(steps) != 1 || !strings.Contains(steps[0].SQL, "TYPE integer") {
 		t.Errorf("the steps are %+v", steps)
+	}
+}
+
+func TestAColumnThatIsRenamedOntoADroppedOneGetsItsOwnType(t *testing.T) {
+	id, text, number := Column{Name: "id", Type: "bigint"}, Column{Name: "b", Type: "text"}, Column{Name: "b_new", Type: "integer"}
+	with := func(columns ...Column) Table {
+		return Table{Dialect: PostgreSQL, Columns: columns, Key: []string{"id"}}
+	}
+	both := with(id, text, number)
+	previous := with(id, number).After(&both)
+	renamed := with(id, Column{Name: "b", Type: "integer", Former: []string{"b_new"}}).After(previous)
+	steps := Copy{Table: both, Quoted: "t"}.Follow(previous, renamed)
+	if len(steps) != 1 || !strings.Contains(steps[0].SQL, `"b" TYPE integer`) {
+		t.Errorf("the steps are %+v", steps)
+	}
+	again := with(id, renamed.Columns[1], Column{Name: "b_new", Type: "date"}).After(renamed)
+	steps = Copy{Table: with(id, renamed.Columns[1], number), Quoted: "t"}.Follow(renamed, again)
+	if len(steps) != 1 || !strings.Contains(steps[0].SQL, `"b_new" TYPE date`) {
+		t.Errorf("with the temporary name again, the steps are %+v", steps)
 	}
 }

@@ -2,6 +2,7 @@
 package tableschema
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -17,7 +18,8 @@ type Table struct {
 	Dialect Dialect  `json:"dialect"`
 	Columns []Column `json:"columns"`
 	Key     []string `json:"key,omitempty"`
-	// Dropped has the columns that earlier definitions had. A copy keeps them, and a later column may get the name of one.
+	// Dropped has the columns that earlier definitions had, also under names that they have given up. A copy may keep them, and a later
+	// column may get the name of one.
 	Dropped []Column `json:"dropped,omitempty"`
 	// Children has the foreign keys whose actions a copy has to repeat after a rowkind.CascadingDelete.
 	Children []Child `json:"children,omitempty"`
@@ -38,6 +40,8 @@ type Column struct {
 	Labels  []string `json:"labels,omitempty"` // of an enum of PostgreSQL
 	NotNull bool     `json:"not_null,omitempty"`
 	Former  []string `json:"former,omitempty"` // its earlier names, the latest first
+	// CollationName is that of a text column in MySQL; "": it is not known.
+	CollationName string `json:"collation,omitempty"`
 	// IsSearched says that the column is the first of a Child, so that a copy needs an index.
 	IsSearched bool `json:"searched,omitempty"`
 
@@ -100,12 +104,14 @@ func (t *Table) predecessor(c Column) *Column {
 	return nil
 }
 
-// namesake returns the predecessor of a column, or else the dropped one that had its name; nil: there is neither.
+// namesake returns the present or dropped column with the name of a later one, or else its predecessor; nil: there is none. That is the
+// column whose type a copy has under this name.
 func (t *Table) namesake(c Column) *Column {
-	if was := t.predecessor(c); was != nil || t == nil {
-		return was
+	if t == nil {
+		return nil
 	}
-	return (&Table{Dialect: t.Dialect, Columns: t.Dropped}).Column(c.Name)
+	dropped := &Table{Dialect: t.Dialect, Columns: t.Dropped}
+	return cmp.Or(t.Column(c.Name), dropped.Column(c.Name), t.predecessor(c))
 }
 
 // After returns the table with the former names and the dropped columns that an earlier definition knows. previous may be nil.
@@ -116,11 +122,12 @@ func (t Table) After(previous *Table) *Table {
 		if was == nil {
 			continue
 		}
+		t.Columns[i].CollationName = cmp.Or(c.CollationName, was.CollationName)
 		isKnown := func(name string) bool { return name == c.Name || slices.Contains(c.Former, name) }
 		t.Columns[i].Former = slices.Concat(c.Former, slices.DeleteFunc(slices.Clone(was.Former), isKnown))
 	}
 	if previous != nil {
-		remains := func(c Column) bool { return t.Column(c.Name) != nil || t.Renamed(c.Name) != nil }
+		remains := func(c Column) bool { return t.Column(c.Name) != nil }
 		t.Dropped = slices.DeleteFunc(slices.Concat(previous.Dropped, previous.Columns), remains)
 	}
 	return &t
