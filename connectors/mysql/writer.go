@@ -136,7 +136,7 @@ func (w *writer) warn(t *table) {
 	}
 	for _, name := range key {
 		if c := t.column(name); strings.HasSuffix(c.collation, "_ci") && c.dataType != "enum" {
-			w.log.Warn("keys that differ only in case overwrite each other: to keep them apart, give the column the collation "+c.charset+"_bin",
+			w.log.Warn("keys that differ only in case overwrite each other: to keep them apart, give the column the collation "+c.charset+"_bin; to add them up, group by the text in lower case",
 				slog.String("table", t.String()), slog.String("column", c.name), slog.String("collation", c.collation))
 		}
 	}

@@ -54,7 +54,35 @@ func TestANewSnapshotMakesEventsOnlyOfDifferences(t *testing.T) {
 			s.untilLogged("new snapshot")
 			s.order()
 			s.until(sent("- 4\n1 1\n2 -\n"))
+			s.untilLogged(netEffect)
 		})
+	}
+}
+
+const netEffect = "replaces the changes that the job has not read"
+
+func TestCascadesMakeEvents(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	s, path := newShop(t, startServer(t, mysql), nil), filepath.Join(t.TempDir(), "sent")
+	sent := func(want string) func() string {
+		return func() string {
+			text, _ := os.ReadFile(path) // it may not exist yet
+			return map[bool]string{true: "the events are " + string(text)}[!strings.Contains(string(text), want)]
+		}
+	}
+	s.run(s.source, `ALTER TABLE orders DROP FOREIGN KEY orders_ibfk_1; ALTER TABLE orders ADD FOREIGN KEY (customer_id) REFERENCES customers (id) ON DELETE CASCADE;
+		UPDATE orders SET customer_id = id`)
+	s.copy = s.newJob("shop.py", fmt.Sprintf(notifications, path, mysql, s.source.url))
+	s.until(func() string { // the first snapshot makes no events
+		s.exec(s.source, "UPDATE orders SET quantity = quantity + 1 WHERE id = 1")
+		return sent("1 1\n")()
+	})
+	for _, id := range []string{"2", "3"} {
+		s.run(s.source, "DELETE FROM customers WHERE id = "+id)
+		s.until(sent(id + " None\n"))
+	}
+	if log := s.copy.log(); strings.Count(log, netEffect) > 1 {
+		t.Errorf("each cascade has a warning:\n%s", log)
 	}
 }
 

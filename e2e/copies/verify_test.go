@@ -1,10 +1,12 @@
 package copies
 
 import (
+	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/gstorm/gstorm/internal/testkit/harness"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
 func TestVerifyFindsTheDifferencesOfACopy(t *testing.T) {
@@ -35,5 +37,41 @@ func TestVerifyFindsTheDifferencesOfACopy(t *testing.T) {
 				t.Errorf("after the repair: %v\n%s", err, report)
 			}
 		})
+	}
+}
+
+func TestARestoredCopyIsRepairedAsItsErrorSays(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	server := startServer(t, postgres)
+	s := newShop(t, server, server)
+	s.start(true)
+	s.until(s.difference)
+	s.copy.kill()
+	program, err := programtest.Gstorm()
+	must(t, err)
+	run := func(arguments ...string) (string, error) {
+		out, err := exec.Command(program, arguments...).CombinedOutput()
+		return string(out), err
+	}
+	state, savepoint := s.copy.file+".state", s.copy.file+".savepoint"
+	s.run(s.target, "CREATE TABLE saved_orders AS TABLE orders; CREATE TABLE saved_commits AS TABLE gstorm_commits")
+	s.run(s.source, "UPDATE orders SET note = 'later'; DELETE FROM orders WHERE id = 2")
+	if out, err := run("run", s.copy.file, "--catch-up", "--state", state); err != nil {
+		t.Fatal(err, out)
+	}
+	s.run(s.target, "TRUNCATE orders, gstorm_commits; INSERT INTO orders TABLE saved_orders; INSERT INTO gstorm_commits TABLE saved_commits")
+	if out, err := run("run", s.copy.file, "--catch-up", "--state", state); err == nil || !strings.Contains(out, "a savepoint of this checkpoint, with --resnapshot") {
+		t.Fatal(err, out)
+	}
+	for _, arguments := range [][]string{
+		{"savepoint", "create", state, "--output", savepoint},
+		{"run", s.copy.file, "--catch-up", "--state", state + "2", "--from-savepoint", savepoint, "--resnapshot", "orders", "--resnapshot", "customers"},
+	} {
+		if out, err := run(arguments...); err != nil {
+			t.Fatal(err, out)
+		}
+	}
+	if difference := s.difference(); difference != "" {
+		t.Error(difference)
 	}
 }

@@ -156,6 +156,9 @@ func (r *rebuilding) named(name string) (ids []string, err error) {
 			ids = append(ids, e.From)
 		}
 	}
+	if ids == nil && len(p.Component(c.Inputs[0].From).CapturedTables()) > 0 {
+		return nil, fmt.Errorf("%s gets captured changes as they are, so there is nothing to compute: --resnapshot TABLE has the spout emit a table again", name)
+	}
 	if ids == nil {
 		return nil, fmt.Errorf("%s gets the tuples of a spout as they are, so there is nothing to compute: %s has the spout emit them again", name, flag(Reset, c.Inputs[0].From))
 	}

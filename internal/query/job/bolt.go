@@ -235,6 +235,8 @@ type query struct {
 	inSnapshot       bool     // the last tuple of a captured table is in a snapshot
 	fromSnapshot     bool     // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
 
+	hasWarnedOfNetChanges bool
+
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow
 	answers packed.AnswerViewer

@@ -129,11 +129,13 @@ func (q *query) noteOrigin(input int, values []any, row value.Row) (isOutdated b
 	return isOutdated
 }
 
-// warnOfNetChanges is called when a new snapshot takes the place of the unread changes of a table.
+// warnOfNetChanges is called when a new snapshot may take the place of the unread changes of a table. It warns once, because one that
+// follows a cascade in MySQL replaces none, looks the same, and can come every second.
 func (q *query) warnOfNetChanges() {
-	if q.form == changeform.Changes && q.context != nil {
-		q.context.Logger.Warn("a new snapshot replaces the changes that the job has not read, so a row that has passed several states meanwhile makes one event: " +
-			"before a table is swapped or renamed, or its key is, pause the writers until the table is loaded again")
+	if q.form == changeform.Changes && q.context != nil && !q.hasWarnedOfNetChanges {
+		q.hasWarnedOfNetChanges = true
+		q.context.Logger.Warn("after --resnapshot or a swap, the new snapshot replaces the changes that the job has not read, so a row that has passed several states meanwhile makes one event: " +
+			"run with --catch-up before you use --resnapshot. Before a table is swapped or renamed, or its key is, pause the writers until the table is loaded again")
 	}
 }
 
