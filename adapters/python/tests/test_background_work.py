@@ -59,6 +59,19 @@ def handing_over(way, last=""):
             f"    if tup['word'] == 'last':\n        pass; {last}\n        return\n    {hand_over}\n")
 
 
+def test_an_error_of_a_thread_that_is_awaited_is_not_lost(sources):
+    host = bolt(sources, """
+        async def process(self, tup):
+            try:
+                await asyncio.to_thread(int, tup["word"])
+            except ValueError:
+                pass
+        """, head=WRITE)
+    host.handle("no number")
+    assert host.finish() == 0
+    assert "ValueError" not in str(host.messages)
+
+
 @pytest.mark.parametrize("way", WAYS)
 def test_work_that_is_under_way_is_finished(sources, way):
     host = bolt(sources, handing_over(way), head=WRITE)

@@ -130,8 +130,9 @@ class Background:
                 note(error)
 
         future_class.set_exception, future_class.__del__ = keep, go
-        for name in ("result", "exception"):
-            setattr(future_class, name, _forgetting(getattr(future_class, name)))
+        for name in ("result", "exception", "_get_snapshot"):  # asyncio asks by the last one since Python 3.15
+            if hasattr(future_class, name):
+                setattr(future_class, name, _forgetting(getattr(future_class, name)))
 
     def _watch_results(self, module: Any) -> None:
         """Does the same for the results of multiprocessing's pools."""
@@ -221,9 +222,9 @@ def objects_of(wanted: type) -> list[Any]:
 def _forgetting(method: Callable[..., Any]) -> Callable[..., Any]:
     """Wraps a method by which user code gets a future's exception. Then the exception needs no report."""
 
-    def asked(future: Any, timeout: float | None = None) -> Any:
+    def asked(future: Any, *arguments: Any, **options: Any) -> Any:
         try:
-            return method(future, timeout)
+            return method(future, *arguments, **options)
         finally:
             if future.done():
                 vars(future).pop("_gostorm_error", None)
