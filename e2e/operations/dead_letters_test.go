@@ -74,7 +74,8 @@ func TestDeadLettersOfAllLanguages(t *testing.T) {
 			if err := os.WriteFile(mended, nil, 0o666); err != nil {
 				t.Fatal(err)
 			}
-			if out := own(t, "poison", "replay", all.Letters[0].ID); out != "1 dead letters to be replayed\n" {
+			const withoutState = "then drop the dead letters instead\n"
+			if out := own(t, "poison", "replay", all.Letters[0].ID); !strings.HasSuffix(out, withoutState+"1 dead letters to be replayed\n") {
 				t.Error(out)
 			}
 			r = harness.Begin(t, filepath.Join(folder, file), "--no-table")()

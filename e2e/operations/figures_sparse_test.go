@@ -20,7 +20,7 @@ import (
 func sparseAccount(t *testing.T, page string) (accounts []account) {
 	t.Helper()
 	t.Run("by sparse stats", func(t *testing.T) {
-		sparse := filepath.Join(testlibraries.Find(t, "venv"), "bin", "sparse")
+		sparse := filepath.Join(testlibraries.Find(t, "sparse"), "bin", "sparse")
 		host, port, err := net.SplitHostPort(strings.Trim(strings.TrimPrefix(page, "http://"), "/"))
 		if err != nil {
 			t.Fatal(err)

@@ -34,7 +34,7 @@ def cell():
                 manager.interrupt_kernel()
 
         client.execute_interactive(textwrap.dedent(code), output_hook=note, timeout=120, stop_on_error=False)
-        return re.sub(r"\x1b\[[\d;]*m", "", "".join(texts))
+        return re.sub(r"(\x1b|\^\[)\[[\d;]*m", "", "".join(texts))  # Pygments 3 spells out some of IPython's colours
 
     run("import itertools, threading\nfrom gostorm import *")
     yield run

@@ -40,7 +40,7 @@ var table = []suite{
 	{name: "connectors", level: slow, packages: "connectors/kafka connectors/s3 connectors/...", setup: "libraries duckdb pyarrow protobuf"},
 	{name: "chaos", level: slow, packages: "cluster/chaos", setup: "libraries iproute servers"},
 	{name: "control", level: slow, packages: "cluster/dependencies cluster/clustertest cluster/...", setup: "libraries bundler"},
-	{name: "operations", level: slow, packages: "e2e/operations monitor/... internal/observe/... internal/service/exposition internal/service/otlp", setup: "libraries storm prometheus"},
+	{name: "operations", level: slow, packages: "e2e/operations monitor/... internal/observe/... internal/service/exposition internal/service/otlp", setup: "libraries storm prometheus sparse"},
 	{name: "sql", level: slow, packages: "internal/query/job internal/query/... internal/sql/... stream/... bench/nexmark bench/functions", setup: "libraries duckdb tpch servers"},
 	{name: "storm", level: slow, packages: "e2e/storm", setup: "libraries storm"},
 	{name: "notebook", level: slow, packages: "e2e/notebook e2e/preload", setup: "libraries notebook minilm"},
