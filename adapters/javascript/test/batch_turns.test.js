@@ -10,7 +10,7 @@ const { StateHost } = require('./support/state_host');
 // When the groups of a batchBolt get their turn, and how long they may take.
 
 // Each call of slow takes a second by the clock of the task. It returns whether the event loop has run since the call before.
-const SLOW = `let now = 0; let hasRun = true; performance.now = () => now;
+const SLOW = `let now = 0; let hasRun = true; Object.defineProperty(performance, "now", { value: () => now });
   function slow() { const result = hasRun; hasRun = false; setImmediate(() => (hasRun = true)); now += 1000; return result; }`;
 
 /** Starts a bolt, sends it three groups and a tick, and resolves to what it emits. */
@@ -53,7 +53,7 @@ for (const [concurrency, most] of [[1, 1], [2, 2], [undefined, 3]]) {
       await new Promise(setImmediate);
       running -= 1;
       return seen;
-    })`, 'let running = 0; performance.now = () => 1;');
+    })`, 'let running = 0; Object.defineProperty(performance, "now", { value: () => 1 });');
     assert.equal(Math.max(...(await emitted(t, source))), most);
   });
 }
