@@ -12,8 +12,8 @@ from gostorm.emit import as_mapping
 from gostorm.errors import EmitError
 from gostorm.field_types.scalars import decimal_text, parse_datetime, parse_time, read_interval
 from gostorm.field_types.type_text import type_text
-from gostorm.newer_values import DICTS
 from gostorm.protocol.wire_values import text_of, value_of
+from gostorm.runtime.newer_values import DICTS
 
 Cast = Callable[[Any], Any]
 

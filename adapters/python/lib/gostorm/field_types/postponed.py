@@ -12,7 +12,7 @@ import decimal
 import typing
 from typing import Any
 
-from gostorm.newer_values import resolved
+from gostorm.runtime.newer_values import resolved
 
 
 def evaluated(text: str, module: dict[str, Any]) -> Any:

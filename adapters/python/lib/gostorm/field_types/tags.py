@@ -8,8 +8,8 @@ from typing import Any, Callable
 
 from gostorm.emit import as_mapping
 from gostorm.field_types.scalars import interval_text, parse_datetime, parse_time, read_interval
-from gostorm.newer_values import DICTS
 from gostorm.protocol.data_values import MISSING
+from gostorm.runtime.newer_values import DICTS
 
 _LEAVES = frozenset((str, int, float, bool, type(None), bytes))
 

@@ -13,7 +13,7 @@ from types import FunctionType, ModuleType
 from typing import Any
 from zlib import crc32
 
-from gostorm.newer_values import DICTS, resolved
+from gostorm.runtime.newer_values import DICTS, resolved
 
 MOST_ITEMS = 1000
 MOST_LEVELS = 4

@@ -15,8 +15,8 @@ from json.encoder import c_make_encoder, encode_basestring_ascii  # type: ignore
 
 from gostorm.emit import model_fields
 from gostorm.errors import EmitError
-from gostorm.newer_values import DICTS
 from gostorm.protocol.data_values import MISSING, duration, plain_data, type_name
+from gostorm.runtime.newer_values import DICTS
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
