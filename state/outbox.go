@@ -31,4 +31,6 @@ type Waiting struct {
 	Target string `json:"target,omitempty"`
 	// Since is the number of the last group that an earlier target may have.
 	Since uint64 `json:"since,omitempty"`
+	// Snapshots is the gstorm.ResnapshotID of the last request for new snapshots of all tables that the sink copies.
+	Snapshots string `json:"snapshots,omitempty"`
 }

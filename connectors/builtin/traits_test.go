@@ -41,7 +41,7 @@ func TestMakeDocsTraits(t *testing.T) {
 func TestTraitsHaveTheirOptions(t *testing.T) {
 	needs := map[trait.Trait]string{
 		trait.Files: "path", trait.LoadsStream: "stream", trait.ScansIfOnce: "once", trait.Captures: "tables start primary_key tag_json", trait.LacksCascades: "cascades",
-		trait.Grouped: "group", trait.Upserts: "upsert changes fields",
+		trait.Grouped: "group", trait.Upserts: "upsert changes fields", trait.CollatesKeys: "exact_keys",
 	}
 	for _, d := range whole() {
 		for _, has := range d.Traits {

@@ -64,7 +64,13 @@ func nameIn(m *replication.TableMapEvent) tableName {
 	return tableName{string(m.Schema), string(m.Table)}
 }
 
-func (c *changes) tableOf(m *replication.TableMapEvent) *table { return c.table(nameIn(m)) }
+func (c *changes) tableOf(m *replication.TableMapEvent) *table {
+	name := nameIn(m)
+	if name == c.formerName && c.readsBacklog() {
+		return c.tables[0]
+	}
+	return c.table(name)
+}
 
 // readBinlog waits for an event, and adds the messages of all that have arrived.
 func (c *changes) readBinlog(ctx context.Context) error {
@@ -296,7 +302,7 @@ func (c *changes) take(ctx context.Context, t *table, at offset, what change) er
 		if halfSent := at.position == c.sent.position && at.Number == c.sent.Number; !oldCopied && !halfSent {
 			first := at
 			first.Half = true
-			c.send(first, change{broker.Delete, what.timestamp, what.old, what.old, false})
+			c.send(first, change{operation: broker.Delete, timestamp: what.timestamp, row: what.old, old: what.old})
 		}
 		what.old = record{}
 	}

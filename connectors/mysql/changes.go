@@ -39,6 +39,8 @@ type changes struct {
 	tables   []*table          // parents first
 	listed   map[*table]string // their names in the option
 	charsets charsets
+	// formerName is that of the only table before a rename. The backlog of its new snapshot has both.
+	formerName tableName
 
 	parents    map[*table][]*table // those that each one references
 	referenced map[*table]bool     // the tables that captured ones reference
@@ -253,7 +255,8 @@ type change struct {
 	operation string
 	timestamp int64
 	row, old  record
-	copied    bool // it is a part of a snapshot
+	copied    bool     // it is a part of a snapshot
+	notes     []string // see capture.Step.Notes
 }
 
 // send adds the message of a change.
@@ -307,7 +310,11 @@ func (c *changes) metadataOf(table string, what change) (values []any, err error
 		case name == "snapshot_row":
 			values[i] = what.copied && !capture.IsDifference(what.operation)
 		case name == "unchanged", name == "unchanged_columns":
-			values[i] = []any{}
+			notes := []any{}
+			for _, note := range what.notes {
+				notes = append(notes, note)
+			}
+			values[i] = notes
 		case !own:
 		case name == "old":
 			values[i], err = what.old.decoded(table, c.values.Bool(convert.TagOption))

@@ -75,6 +75,7 @@ func (c *changes) affect(ctx context.Context, t *table, e effect, strict bool) e
 	case !fresh:
 	case e.verb == alters:
 		return c.alter(ctx, t, at, e, strict && !e.lenient)
+	case c.readsBacklog():
 	case e.partition != "":
 		if c.snapshots() {
 			if err := c.gap(t, at.position, lostPartition(t, e)); err != nil {

@@ -75,7 +75,7 @@ func boltDefinition() catalog.Definition {
 	return catalog.Definition{
 		Name: "mysql", Kind: gstorm.BoltKind, Doc: "writes each tuple as a row to a MySQL or MariaDB table",
 		Stability: label,
-		Traits:    trait.Set{trait.Sink, trait.Upserts, trait.Columns},
+		Traits:    trait.Set{trait.Sink, trait.Upserts, trait.Columns, trait.CollatesKeys},
 		Details: "Each field is written to the column of its name. Lists and objects become JSON. Bytes are written as they are, and so is a text such as `\\x00ff` to a binary column. " +
 			"Times with an offset are written in UTC, and numbers in columns of times count from 1970, in seconds to nanoseconds. All waiting tuples are written in one transaction, so the table needs an engine such as InnoDB. " +
 			"The session is in strict mode: a value that is too long or out of range is rejected.",
@@ -83,6 +83,8 @@ func boltDefinition() catalog.Definition {
 			urlOption,
 			sinkcore.TableOption("name of the table, also with its database"),
 			sinkcore.MigrateOption(),
+			{Name: exactKeysOption, Type: catalog.Truth, Doc: "refuses a row whose key differs from an existing one only by what the column's collation ignores, such as case, " +
+				"instead of overwriting that row. It is on if the sink gets a table or captured changes"},
 		}, broker.ColumnOptions(), encryption.Options()),
 		Promise: "At least once; with `upsert` a replayed tuple adds no row, but can overwrite a newer value. Acks tuples when their transaction is committed. A tuple that the table rejects, for example because of a constraint or a trigger, fails alone." +
 			broker.WriterPromise + ": the table `gstorm_commits`, which the bolt creates, records the written batches.",

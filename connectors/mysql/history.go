@@ -141,6 +141,9 @@ func (c *changes) skipToNewer(ctx context.Context, files [][]string, why string)
 	if err := c.gap(nil, c.sent.position, why); err != nil {
 		return err
 	}
+	if c.readsBacklog() { // a time is too coarse for events
+		return c.dropBacklog(ctx)
+	}
 	since := int64(c.sent.Created) * 1e6
 	if c.sent.History != nil {
 		since = max(since, c.sent.History.Last.Committed)

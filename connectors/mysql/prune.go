@@ -81,7 +81,7 @@ func (w *writer) newSet(ctx context.Context, t *sinkcore.Table, name string, fie
 	if err != nil {
 		return keySet{}, fmt.Errorf("create a temporary table, for which the user needs the right CREATE TEMPORARY TABLES: %w", err)
 	}
-	return keySet{w, of, newForm(keys, fields, nil, false)}, nil
+	return keySet{w, of, newForm(keys, fields, nil, nil)}, nil
 }
 
 // Names implements sinkcore.RowSet.

@@ -46,6 +46,37 @@ func (c *changes) hasWholeSnapshot(t *table) bool {
 	return len(list) > 0 && list[len(list)-1].Last == nil
 }
 
+// readsBacklog reports whether the spout is emitting the changes that precede a new snapshot; see capture.Reloads.ReadsBacklog.
+func (c *changes) readsBacklog() bool {
+	return c.sent.Source != nil && len(c.sent.Source.Reloads) > 0 && c.sent.Source.Reloads.ReadsAllBacklogs(c.tableNames())
+}
+
+// nameBeforeRename returns the table that the spout has read before its only present one, if that name is gone; otherwise the zero value.
+func (c *changes) nameBeforeRename(ctx context.Context, scope capture.Scope) (tableName, error) {
+	former := scope.Predecessor(c.values)
+	if former == "" {
+		return tableName{}, nil
+	}
+	name := c.db.nameOf(former)
+	exists, err := c.db.one(ctx, "SELECT 1 FROM information_schema.TABLES"+name.where("TABLE_SCHEMA")+" AND TABLE_TYPE = 'BASE TABLE'")
+	if exists != nil || err != nil {
+		return tableName{}, err
+	}
+	return name, nil
+}
+
+// dropBacklog moves the offset to the end of a binlog that does not continue it. The snapshots then replace the unread changes.
+func (c *changes) dropBacklog(ctx context.Context) error {
+	now, err := visible(ctx, c.db)
+	if err != nil {
+		return err
+	}
+	at, source := offset{position: now, Server: c.server}, *c.sent.Source
+	source.Reloads, source.Replicated = source.Reloads.WithoutBacklogs(), replicated{}
+	c.moveTo(at.with(source))
+	return nil
+}
+
 // replace handles a statement after which the name of a table stands for other rows.
 func (c *changes) replace(ctx context.Context, t *table, e effect) error {
 	at, fresh := c.next(nil)
@@ -81,6 +112,7 @@ func (c *changes) reloadOrStop(ctx context.Context, t *table, at offset, d drift
 		capture.LogReload(c.task, c.listed[t], d.cause)
 		followsEdit := c.widensTable && !c.loaded
 		source.Reloads = source.Reloads.Start(t.String(), d.sweeps, !c.hasWholeSnapshot(t) || followsEdit)
+		source.Reloads = source.Reloads.AfterBacklog(t.String(), capture.PolicyOf(c.task, c.values), false)
 		at.Snapshot = slices.DeleteFunc(slices.Clone(at.Snapshot), func(s segment) bool { return s.Table == t.String() })
 	}
 	return at.with(source), nil
@@ -125,7 +157,7 @@ func (c *changes) emitReloadStep(unread []*table) bool {
 		return true
 	}
 	id := record{&shape{names: []string{rowkind.MarkID}, plain: true}, []any{step.ID}}
-	c.send(at, change{operation: step.Operation, timestamp: time.Now().UnixMilli(), old: id, copied: true})
+	c.send(at, change{operation: step.Operation, timestamp: time.Now().UnixMilli(), old: id, copied: true, notes: step.Notes(capture.PolicyOf(c.task, c.values))})
 	return true
 }
 

@@ -6,11 +6,15 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/convert"
 )
 
 // otherRow is an expression that fails. ON DUPLICATE KEY UPDATE would otherwise overwrite a row that conflicts in any unique index.
 const otherRow = "(SELECT 1 UNION SELECT 2)"
+
+// exactKeysOption has the sink compare the texts of keys byte by byte, and not by their collations.
+const exactKeysOption = "exact_keys"
 
 // frame is what the statements of several rows have in common.
 type frame struct {
@@ -57,19 +61,24 @@ type form struct {
 	fields         []string
 	columns        []*column // of the fields; nil: it is not written
 	key            []*column
+	exactKeys      bool // see exactKeysOption
 	partial        bool // the fields do not suffice for an insert, which the server checks before it looks for a duplicate
 	insert, remove frame
 }
 
 // newForm returns the form for fields and a key that are all columns. Changes have the values of generated columns, which are left out.
-func newForm(t *table, fields, key []string, changes bool) *form {
-	f := &form{table: t, fields: fields, columns: make([]*column, len(fields)), remove: frame{head: "DELETE FROM " + t.quoted() + " WHERE ", separator: " OR ", most: mostDeletes}}
+func newForm(t *table, fields, key []string, options catalog.Values) *form {
+	changes := options.Bool("changes")
+	f := &form{table: t, fields: fields, exactKeys: options.Bool(exactKeysOption), columns: make([]*column, len(fields)), remove: frame{head: "DELETE FROM " + t.quoted() + " WHERE ", separator: " OR ", most: mostDeletes}}
 	var names, same, set []string
 	for _, name := range key {
 		f.key = append(f.key, t.column(name))
 		same = append(same, fmt.Sprintf("%s <=> VALUES(%[1]s)", quote(name)))
+		if f.exactKeys && t.column(name).isCollated() {
+			same = append(same, fmt.Sprintf("CAST(%s AS BINARY) <=> CAST(VALUES(%[1]s) AS BINARY)", quote(name)))
+		}
 	}
-	if len(key) > 0 && len(t.unique) > 1 {
+	if mayHitOtherRow := len(t.unique) > 1 || len(same) > len(key); len(key) > 0 && mayHitOtherRow {
 		set = append(set, fmt.Sprintf("%s = IF(%s, %[1]s, %[3]s)", quote(key[0]), strings.Join(same, " AND "), otherRow))
 	}
 	for i, name := range fields {
@@ -91,7 +100,7 @@ func (f *form) statement(r *broker.Row) (statement, error) {
 	case broker.Truncate: // TRUNCATE would commit the transaction. Like it, this does not cascade, and rows may reference each other
 		return statement{frame: &frame{head: f.remove.head}, row: "TRUE", unchecked: true}, nil
 	case broker.Delete:
-		where, err := assignments(f.key, r.Key, " AND ")
+		where, err := f.condition(r.Key)
 		return statement{frame: &f.remove, row: where}, err
 	}
 	row := append(make([]byte, 0, 128), '(')
@@ -113,10 +122,31 @@ func (f *form) statement(r *broker.Row) (statement, error) {
 		return s, nil
 	}
 	set, _ := assignments(f.columns, r.Values, ", ") // the same values as above
-	where, err := assignments(f.key, r.Key, " AND ")
+	where, err := f.condition(r.Key)
 	s.find = fmt.Sprintf("SELECT 1 FROM %s WHERE %s FOR UPDATE", f.table.quoted(), where)
 	s.update = fmt.Sprintf("UPDATE %s SET %s WHERE %s", f.table.quoted(), set, where)
 	return s, err
+}
+
+// condition returns the SQL that selects the row with a key.
+func (f *form) condition(key []any) (string, error) {
+	where, err := assignments(f.key, key, " AND ")
+	for i, c := range f.key {
+		if !f.exactKeys || !c.isCollated() {
+			continue
+		}
+		text, _ := c.literal(key[i]) // err has it
+		if c.dataType == "char" {    // it stores no trailing spaces
+			text = "RTRIM(" + text + ")"
+		}
+		where += fmt.Sprintf(" AND CAST(%s AS BINARY) = CAST(CONVERT(%s USING %s) AS BINARY)", quote(c.name), text, c.charset)
+	}
+	return where, err
+}
+
+// isCollated reports whether the server can take different texts of a column for equal. Most binary collations ignore trailing spaces.
+func (c *column) isCollated() bool {
+	return c.collation != "" && c.dataType != "enum" && c.dataType != "set"
 }
 
 // assignments returns column = value for each column that is not nil.

@@ -94,7 +94,7 @@ func (c *changes) checkFields() error {
 }
 
 // plan fits the offset to the option tables and to --resnapshot.
-func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
+func (c *changes) plan(ctx context.Context, parents map[*table][]*table) (err error) {
 	var source sourceState
 	if c.sent.Source != nil {
 		source = *c.sent.Source
@@ -151,11 +151,21 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 		renewed = append(renewed, c.listed[t])
 	}
 	next.Reloads = reloads.After(source.Scope.Edit(c.values))
+	if isSuccessor || source.Reloads.ReadsAllBacklogs(c.tableNames()) {
+		if c.formerName, err = c.nameBeforeRename(ctx, source.Scope); err != nil {
+			return err
+		}
+	}
+	for _, t := range again {
+		if isSameTable := !isSuccessor || c.formerName.name != ""; isSameTable {
+			next.Reloads = next.Reloads.AfterBacklog(t.String(), policy, false)
+		}
+	}
 	c.widensTable = c.widensTable || source.Scope.WidensTable(c.values)
 	next.Scope = source.Scope.Next(c.task, c.values, renewed)
 	at := *c.sent
 	at.Snapshot = segments
-	if len(again) == len(c.tables) { // nothing depends on the old binlog
+	if needsNoBacklog := len(again) == len(c.tables) && !slices.ContainsFunc(c.tableNames(), next.Reloads.ReadsBacklog); needsNoBacklog {
 		now, err := visible(ctx, c.db)
 		if err != nil {
 			return err
@@ -164,8 +174,7 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	}
 	next.Links = source.Links
 	c.moveTo(at.with(next))
-	next, err := c.relink(ctx, next)
-	if err == nil {
+	if next, err = c.relink(ctx, next); err == nil {
 		c.moveTo(at.with(next))
 	}
 	return err
@@ -197,8 +206,8 @@ func (c *changes) gap(t *table, at position, why string) error {
 		names = []string{c.listed[t]}
 	}
 	cause := fmt.Sprintf("the binlog of %s at %s: %s", c.db.host, at, why)
-	if c.acceptsGaps && !c.loaded {
-		c.task.Logger.Warn("changes are missing, and the spout continues because of --resnapshot", "cause", cause)
+	if c.acceptsGaps && !c.loaded || c.readsBacklog() {
+		capture.LogSkipped(c.task, cause)
 		return nil
 	}
 	return capture.Stop(c.task, cause, names...)

@@ -130,6 +130,9 @@ func (w *writer) check(t *table) error {
 }
 
 func (w *writer) warn(t *table) {
+	if w.values.Bool(exactKeysOption) {
+		return
+	}
 	key := w.values.Texts("upsert")
 	if key == nil && sinkcore.SeveralTables(w.values) {
 		key = t.unique[primary]
@@ -200,7 +203,7 @@ func (w *writer) Find(ctx context.Context, t *sinkcore.Table, wanted, by []strin
 	for _, name := range wanted {
 		selected = append(selected, of.column(name).selected())
 	}
-	searched := newForm(of, nil, by, true).key
+	searched := newForm(of, nil, by, nil).key
 	for _, one := range values {
 		condition, err := assignments(searched, one, " AND ")
 		if err != nil {
@@ -262,17 +265,16 @@ func (w *writer) Apply(ctx context.Context, changes []*sinkcore.Change) error {
 			return err
 		}
 	}
-	return classify(err, changes)
+	return w.classify(err, changes)
 }
 
 // classify returns the error of Apply for one for which refused is true.
-func classify(err error, changes []*sinkcore.Change) error {
+func (w *writer) classify(err error, changes []*sinkcore.Change) error {
 	refusal := &sinkcore.Refusal{Err: errors.New(err.Error())} // some are marked as permanent
 	switch first := changes[0]; code(err) {
 	case protocol.ER_SUBQUERY_NO_1_ROW: // see otherRow
-		if len(first.Table.Key) > 0 && len(first.Table.Details.(*table).unique) > 1 {
-			refusal.Err = fmt.Errorf("a row with another key has the same values in a unique index of table %s", first.Table.ID)
-			refusal.Cause = sinkcore.Conflict
+		if causes := w.collisions(first.Table); causes != nil {
+			refusal.Err, refusal.Cause = errors.New(strings.Join(causes, ", or ")), sinkcore.Conflict
 		}
 	case protocol.ER_DUP_ENTRY, protocol.ER_NO_REFERENCED_ROW, protocol.ER_NO_REFERENCED_ROW_2, protocol.ER_ROW_IS_REFERENCED, protocol.ER_ROW_IS_REFERENCED_2:
 		refusal.Cause = sinkcore.Conflict
@@ -291,6 +293,22 @@ func classify(err error, changes []*sinkcore.Change) error {
 	return refusal
 }
 
+// collisions returns the ways in which an upsert can hit the row of another key; nil: there are none.
+func (w *writer) collisions(t *sinkcore.Table) (causes []string) {
+	of := t.Details.(*table)
+	if len(t.Key) > 0 && len(of.unique) > 1 {
+		causes = append(causes, "a row with another key has the same values in a unique index of table "+t.ID)
+	}
+	for _, name := range t.Key {
+		if c := of.column(name); w.values.Bool(exactKeysOption) && c.isCollated() {
+			causes = append(causes, fmt.Sprintf("table %s has a row whose %s differs only in case, accents or trailing spaces, which the collation %s ignores: "+
+				"to keep both rows, give the column a collation such as %s_bin. To add them up, group by the trimmed text in lower case, delete the table's rows, and rebuild",
+				t.ID, c.name, c.collation, c.charset))
+		}
+	}
+	return causes
+}
+
 // namesColumn reports whether an error is about a column. MariaDB has some with their tables.
 func namesColumn(err error, name string) bool {
 	return strings.Contains(err.Error(), "column '"+name+"' at row") || strings.Contains(err.Error(), "."+quote(name)+" at row")
@@ -307,7 +325,7 @@ func (w *writer) statements(changes []*sinkcore.Change) ([]statement, error) {
 			if c.Removes() {
 				fields = nil
 			}
-			f = newForm(c.Table.Details.(*table), fields, c.Table.Key, w.values.Bool("changes"))
+			f = newForm(c.Table.Details.(*table), fields, c.Table.Key, w.values)
 			forms[c.Table] = f
 		}
 		s, err := f.statement(&c.Row)

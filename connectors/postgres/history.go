@@ -109,8 +109,10 @@ func (c *changes) prove(at pglogrepl.LSN, committed int64) error {
 		c.unproven = false
 		return nil
 	}
-	if err := capture.Stop(c.task, restored, c.share.AllTables()...); err != nil {
-		return err
+	if !c.source.Reloads.ReadsAllBacklogs(c.tableNames()) {
+		if err := capture.Stop(c.task, restored, c.share.AllTables()...); err != nil {
+			return err
+		}
 	}
 	c.diverged = true
 	return errors.New(restored) // Connect returns to the changes that were skipped

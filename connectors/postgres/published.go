@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -173,6 +174,32 @@ func (c *changes) skip(p *published) {
 		p.stray = false
 		c.task.Logger.Warn("changes are skipped, because their table is no longer one of the option tables or a partition of one", slog.String("table", p.name))
 	}
+}
+
+// leavesToSnapshot reports whether the spout skips a change in the backlog that precedes a new snapshot; see capture.Reloads.ReadsBacklog.
+func (c *changes) leavesToSnapshot(p *published, operation string) bool {
+	if !c.source.Reloads.ReadsBacklog(p.root.name) {
+		return false
+	}
+	isWholeTable := p.oid == c.source.shape(p.root).OID
+	isNamed := func(listed string) bool { return listed == p.name || strings.HasSuffix(listed, "."+p.name) }
+	if isBeingFilled := isWholeTable && p.name != p.root.bare && !slices.ContainsFunc(c.source.Scope.Former, isNamed); isBeingFilled {
+		return true // for a swap, and a publication of all tables has that
+	}
+	lacked := c.source.Reloads.EditOf(operation, false).Lacked
+	for _, name := range c.values.Texts("fields") {
+		if !slices.Contains(namesOf(p.columns), name) && !slices.Contains(lacked, name) && operation != broker.Truncate {
+			c.skipBacklog(p, "changes of table "+p.root.listed+" lack the column "+name)
+			return true
+		}
+	}
+	return operation == broker.Truncate
+}
+
+// skipBacklog skips the changes of a table until the server describes it again.
+func (c *changes) skipBacklog(p *published, cause string) {
+	capture.LogSkipped(c.task, cause)
+	p.root = nil
 }
 
 // checkSent stops the spout if changes lack an emitted column that the catalog has, for example because it had another name for a while.

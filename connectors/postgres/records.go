@@ -132,6 +132,9 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 	if messages, err = c.announce(ctx); err != nil {
 		return messages, err
 	}
+	if c.leavesToSnapshot(p, operation) {
+		return messages, nil
+	}
 	at.table = p.root.bare
 	row, old := p.record(after, before), p.record(before, nil)
 	key, oldKey := row.key(p.root), old.key(p.root)
@@ -158,6 +161,10 @@ func (c *changes) take(ctx context.Context, id uint32, operation string, after, 
 	}
 	if err == nil {
 		err = c.track(p, operation, copied)
+	}
+	if broker.IsPermanent(err) && c.source.Reloads.ReadsBacklog(p.root.name) {
+		c.skipBacklog(p, "table "+p.root.listed+" has changes whose rows can't be identified")
+		return messages, nil
 	}
 	if err != nil {
 		return messages, err

@@ -129,6 +129,15 @@ func (c *changes) startReload(next *source, table *relation, v verdict) {
 	c.sent.segments = &segments{slices.DeleteFunc(slices.Clone(c.sent.segments.all()), func(s segment) bool { return s.Table == table.name })}
 }
 
+// keepBacklog has the unread changes of a table precede its new snapshot in next, which is about to replace c.source.
+func (c *changes) keepBacklog(next *source, table *relation) {
+	now := next.shape(table)
+	wasPublished := slices.ContainsFunc(c.source.Tables, func(was shape) bool { return was.OID == now.OID && was.Entry == now.Entry })
+	if wasPublished || !c.isSuccessor(table) { // after a swap, the log has the changes of the former table
+		next.Reloads = next.Reloads.AfterBacklog(table.name, c.policy(), !wasPublished)
+	}
+}
+
 // isSuccessor reports whether a table is new to the spout, and takes the place of the one whose rows its consumers have.
 func (c *changes) isSuccessor(table *relation) bool {
 	return c.source.shape(table) == nil && c.source.Scope.Succeeds(c.values, c.policy())
@@ -139,6 +148,7 @@ func (c *changes) reloadNow(table *relation, v verdict) {
 	capture.LogReload(c.task, table.listed, v.cause)
 	next := *c.source
 	c.startReload(&next, table, v)
+	next.Reloads = next.Reloads.AfterBacklog(table.name, c.policy(), false)
 	c.source = &next
 }
 
@@ -148,12 +158,15 @@ func (c *changes) advanceReloads(ctx context.Context) (messages []broker.Message
 		return nil, false, nil
 	}
 	unread := c.unread()
-	if step, isDue := c.source.Reloads.Next(c.tableNames(), len(unread) == 0); isDue {
+	isCovered := c.snapshot != nil && !slices.ContainsFunc(unread, func(table *relation) bool { return !slices.Contains(c.snapshot.tables, table) })
+	step, isDue := c.source.Reloads.Next(c.tableNames(), len(unread) == 0)
+	if hasCaughtUp := isCovered && !c.streams; !isDue && hasCaughtUp {
+		step, isDue = c.source.Reloads.NextRepair()
+	}
+	switch {
+	case isDue:
 		step.Log(c.task)
 		return []broker.Message{c.stepMessage(step)}, true, nil
-	}
-	isCovered := c.snapshot != nil && !slices.ContainsFunc(unread, func(table *relation) bool { return !slices.Contains(c.snapshot.tables, table) })
-	switch {
 	case isCovered:
 		return nil, false, nil
 	case c.streams:
@@ -173,5 +186,5 @@ func (c *changes) stepMessage(step capture.Step) broker.Message {
 		return c.mark(at)
 	}
 	id := record{columns: []column{{name: rowkind.MarkID, dataType: &dataType{}}}, values: [][]byte{[]byte(step.ID)}}
-	return c.message(at, step.Operation, time.Now().UnixMilli(), record{}, &id)
+	return c.message(at, step.Operation, time.Now().UnixMilli(), record{unchanged: step.Notes(c.policy())}, &id)
 }

@@ -58,8 +58,11 @@ func (c *changes) resume(ctx context.Context) error {
 	}
 	c.keepReferences(swapped)
 	reloads, truncates := c.source.Reloads.Keep(c.tableNames(), c.policy())
-	again := capture.WithReferencing(slices.Concat(named, swapped), c.tables, capture.LinkNamesakes(c.tables, c.parents, bareName))
 	h, err := c.readHistory(ctx)
+	if h.broken != "" && reloads.ReadsAllBacklogs(c.tableNames()) {
+		named = c.tables
+	}
+	again := capture.WithReferencing(slices.Concat(named, swapped), c.tables, capture.LinkNamesakes(c.tables, c.parents, bareName))
 	if err == nil && h.broken != "" && len(again) < len(c.tables) {
 		concerned := c.share.AllTables()
 		if h.isOwn {
@@ -137,11 +140,17 @@ func (c *changes) resume(ctx context.Context) error {
 	}
 	capture.WarnOfNamesakes(c.task, c.tables, bareName)
 	next.Reloads = next.Reloads.After(c.source.Scope.Edit(c.values))
+	for i, table := range c.tables {
+		if isSwept := slices.Contains(again, table) || verdicts[i].remedy == sweep; isSwept && h.broken == "" {
+			c.keepBacklog(&next, table)
+		}
+	}
 	next.Scope = c.source.Scope.Next(c.task, c.values, renewed)
 	next.Unpadded = c.source.Unpadded || len(renewed) == len(c.tables) // the new snapshots remove the padded keys
 	c.source, c.unannounced = &next, nil
 	c.noteUnannounced(c.tables...)
-	c.resumeAt(h, h.broken != "" || len(renewed) == len(c.tables))
+	needsNoBacklog := len(renewed) == len(c.tables) && !slices.ContainsFunc(c.tableNames(), next.Reloads.ReadsBacklog)
+	c.resumeAt(h, h.broken != "" || needsNoBacklog)
 	return nil
 }
 
@@ -206,7 +215,7 @@ func (c *changes) examine(ctx context.Context, table *relation, again bool) (now
 		return now, v, fmt.Errorf("table %s was swapped while the spout connected", table.listed)
 	}
 	awaitsAllRows := was != nil && c.untouched(table) && !c.source.Reloads.Refreshes(table.name)
-	if again || was == nil || awaitsAllRows {
+	if again || was == nil || awaitsAllRows || c.source.Reloads.ReadsBacklog(table.name) {
 		v.remedy = accept
 	} else if v, err = c.judge(ctx, table, was, &now); err != nil {
 		return now, v, err

@@ -54,12 +54,9 @@ func TestANewSnapshotMakesEventsOnlyOfDifferences(t *testing.T) {
 			s.untilLogged("new snapshot")
 			s.order()
 			s.until(sent("- 4\n1 1\n2 -\n"))
-			s.untilLogged(netEffect)
 		})
 	}
 }
-
-const netEffect = "replaces the changes that the job has not read"
 
 func TestCascadesMakeEvents(t *testing.T) {
 	harness.Slow(t, "ten seconds")
@@ -81,8 +78,8 @@ func TestCascadesMakeEvents(t *testing.T) {
 		s.run(s.source, "DELETE FROM customers WHERE id = "+id)
 		s.until(sent(id + " None\n"))
 	}
-	if log := s.copy.log(); strings.Count(log, netEffect) > 1 {
-		t.Errorf("each cascade has a warning:\n%s", log)
+	if log := s.copy.log(); strings.Contains(log, netEffect) {
+		t.Errorf("a cascade has a warning:\n%s", log)
 	}
 }
 

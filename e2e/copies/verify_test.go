@@ -1,12 +1,10 @@
 package copies
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/gstorm/gstorm/internal/testkit/harness"
-	"github.com/gstorm/gstorm/internal/testkit/programtest"
 )
 
 func TestVerifyFindsTheDifferencesOfACopy(t *testing.T) {
@@ -40,38 +38,46 @@ func TestVerifyFindsTheDifferencesOfACopy(t *testing.T) {
 	}
 }
 
-func TestARestoredCopyIsRepairedAsItsErrorSays(t *testing.T) {
-	harness.Slow(t, "ten seconds")
-	server := startServer(t, postgres)
-	s := newShop(t, server, server)
-	s.start(true)
-	s.until(s.difference)
-	s.copy.kill()
-	program, err := programtest.Gstorm()
-	must(t, err)
-	run := func(arguments ...string) (string, error) {
-		out, err := exec.Command(program, arguments...).CombinedOutput()
-		return string(out), err
-	}
-	state, savepoint := s.copy.file+".state", s.copy.file+".savepoint"
-	s.run(s.target, "CREATE TABLE saved_orders AS TABLE orders; CREATE TABLE saved_commits AS TABLE gstorm_commits")
-	s.run(s.source, "UPDATE orders SET note = 'later'; DELETE FROM orders WHERE id = 2")
-	if out, err := run("run", s.copy.file, "--catch-up", "--state", state); err != nil {
-		t.Fatal(err, out)
-	}
-	s.run(s.target, "TRUNCATE orders, gstorm_commits; INSERT INTO orders TABLE saved_orders; INSERT INTO gstorm_commits TABLE saved_commits")
-	if out, err := run("run", s.copy.file, "--catch-up", "--state", state); err == nil || !strings.Contains(out, "a savepoint of this checkpoint, with --resnapshot") {
-		t.Fatal(err, out)
-	}
-	for _, arguments := range [][]string{
-		{"savepoint", "create", state, "--output", savepoint},
-		{"run", s.copy.file, "--catch-up", "--state", state + "2", "--from-savepoint", savepoint, "--resnapshot", "orders", "--resnapshot", "customers"},
-	} {
-		if out, err := run(arguments...); err != nil {
-			t.Fatal(err, out)
-		}
-	}
-	if difference := s.difference(); difference != "" {
-		t.Error(difference)
+func TestARestoredCopyIsRepairedInPlace(t *testing.T) {
+	harness.Slow(t, "twenty seconds")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			server := startServer(t, kind)
+			s := newShop(t, server, server)
+			s.start(true)
+			s.until(s.difference)
+			s.copy.kill()
+			catchUp := func(flags ...string) (string, error) {
+				return command(t, append([]string{"run", s.copy.file, "--catch-up", "--state", s.copy.file + ".state"}, flags...)...)
+			}
+			succeed := func(flags ...string) {
+				t.Helper()
+				if out, err := catchUp(flags...); err != nil {
+					t.Fatal(err, out)
+				}
+			}
+			refuse := func(flags ...string) {
+				t.Helper()
+				if out, err := catchUp(flags...); err == nil || !strings.Contains(out, "--resnapshot TABLE for each table") {
+					t.Fatal(flags, err, out)
+				}
+			}
+			const restore = "DELETE FROM orders; DELETE FROM gstorm_commits; INSERT INTO orders SELECT * FROM saved_orders; INSERT INTO gstorm_commits SELECT * FROM saved_commits"
+			s.run(s.target, "CREATE TABLE saved_orders AS SELECT * FROM orders; CREATE TABLE saved_commits AS SELECT * FROM gstorm_commits")
+			s.run(s.source, "UPDATE orders SET note = 'later'; DELETE FROM orders WHERE id = 2")
+			succeed()
+			s.run(s.target, restore)
+			refuse()
+			refuse("--resnapshot", "orders")
+			report, _ := s.copy.verify() // it has found differences
+			_, flags, _ := strings.Cut(report[strings.LastIndex(report, "gstorm run"):], ".state ")
+			repair := append(strings.Fields(flags), "--set", "gstorm.resnapshot.id=repair")
+			succeed(repair...)
+			if difference := s.difference(); difference != "" {
+				t.Error(difference)
+			}
+			s.run(s.target, restore)
+			refuse(repair...) // as when a worker restarts: the request takes no more snapshots
+		})
 	}
 }

@@ -21,6 +21,7 @@ import (
 //
 // A repair is a refresh that also marks and sweeps. It is for a log that is right, but lacks some changes. Its marking begins after
 // the earlier changes, because a sink may only leave out those that precede the mark if they conflict with old rows.
+// The table of a query gets a repair in place of a mark and sweep while the log can be read, because it may make events of each change; see backlog.go.
 
 // NewSnapshotOption returns the spouts' option new_snapshot.
 func NewSnapshotOption() catalog.Option {
@@ -41,6 +42,10 @@ type Policy struct {
 	Automatic bool
 	// Describes says that the spout emits rowkind.Schema: for each table at its start, and before the changes that follow a migration.
 	Describes bool
+	// KeepsBacklog says that the spout emits the unread changes of a table before its mark and sweep.
+	KeepsBacklog bool
+
+	key []string // the option primary_key
 }
 
 // PolicyOf returns the policy of a spout with some options.
@@ -48,10 +53,13 @@ func PolicyOf(task *gstorm.TaskContext, v catalog.Values) Policy {
 	mode := v.Text(rowkind.NewSnapshotOption)
 	accepted, _ := task.Config[gstorm.AcceptLoss].(bool)
 	refreshes := mode == rowkind.ByDifference
+	sweeps, snapshots := refreshes && task.Commits, v.Text("start") == "first"
 	return Policy{
-		Refreshes: refreshes, Sweeps: refreshes && task.Commits, Skips: mode == rowkind.NoSnapshot,
-		Automatic: refreshes && !accepted && v.Text("start") == "first",
-		Describes: refreshes && slices.Contains(v.Texts("metadata"), "old"),
+		Refreshes: refreshes, Sweeps: sweeps, Skips: mode == rowkind.NoSnapshot,
+		Automatic:    refreshes && !accepted && snapshots,
+		Describes:    refreshes && slices.Contains(v.Texts("metadata"), "old"),
+		KeepsBacklog: sweeps && snapshots && FeedsTable(v),
+		key:          v.Texts("primary_key"),
 	}
 }
 
@@ -68,6 +76,10 @@ type Reload struct {
 	First bool   `json:"first,omitempty"` // the consumers have never had all of its rows and columns, so its rows are no events
 	// Repairs says of a mark and sweep that it is a repair.
 	Repairs bool `json:"repairs,omitempty"`
+	// Routine says of a repair that it follows a cascade, so it can come every second.
+	Routine bool `json:"routine,omitempty"`
+	// Misses says of a repair that the log lacks some of the application's changes.
+	Misses bool `json:"misses,omitempty"`
 	Edit
 }
 
@@ -116,14 +128,17 @@ func (r Reloads) Start(table string, sweeps, isFirst bool) Reloads {
 		next.First, next.Edit = unfinished.First, unfinished.Edit
 	}
 	if sweeps || unfinished.ID != "" {
-		next.ID, next.Repairs = rand.Text(), unfinished.Repairs && !sweeps
+		next.ID = rand.Text()
+	}
+	if unfinished.Repairs {
+		next.Repairs, next.Routine, next.Misses = !sweeps, unfinished.Routine && !sweeps, unfinished.Misses
 	}
 	return append(r.Without(table), next)
 }
 
-// StartRepair returns the reloads with a repair of a table that has none of them.
+// StartRepair returns the reloads with a routine repair of a table that has none of them.
 func (r Reloads) StartRepair(table string) Reloads {
-	return append(slices.Clip(r), Reload{Table: table, ID: rand.Text(), Repairs: true})
+	return append(slices.Clip(r), Reload{Table: table, ID: rand.Text(), Repairs: true, Routine: true})
 }
 
 // After returns the reloads that follow an edit of the job. If that has new fields, their rows are no events.
@@ -176,13 +191,11 @@ type Step struct {
 
 // Log says when a mark and sweep begins and ends. In between, the changes that its snapshot has seen arrive a row at a time.
 func (s Step) Log(task *gstorm.TaskContext) {
-	if s.Repairs {
-		return
-	}
-	switch s.Operation {
-	case rowkind.MarkRows:
+	switch {
+	case s.Routine:
+	case s.Operation == rowkind.MarkRows:
 		task.Logger.Info("readers can see parts of transactions until the table is loaded", slog.String("table", s.Table))
-	case rowkind.SweepRows:
+	case s.Operation == rowkind.SweepRows:
 		task.Logger.Info("the table is loaded", slog.String("table", s.Table))
 	}
 }

@@ -85,6 +85,17 @@ func (s Scope) Succeeds(v catalog.Values, p Policy) bool {
 	return s.replacesTable(v) && FeedsTable(v) && p.Sweeps && p.Automatic
 }
 
+// Predecessor returns the table that a spout of one table has read last before that one; "": there is none.
+func (s Scope) Predecessor(v catalog.Values) string {
+	switch {
+	case s.replacesTable(v):
+		return s.Tables[0]
+	case len(s.Tables) == 1 && len(s.Former) > 0:
+		return s.Former[len(s.Former)-1]
+	}
+	return ""
+}
+
 func (s Scope) replacesTable(v catalog.Values) bool {
 	tables := v.Texts("tables")
 	return len(s.Tables) == 1 && len(tables) == 1 && s.Tables[0] != tables[0]

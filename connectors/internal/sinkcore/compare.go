@@ -84,6 +84,20 @@ func (s *databaseSink) Compare(ctx context.Context, r history.Result, sources []
 	return tables, nil
 }
 
+// LastBatch implements history.Comparer.
+func (s *databaseSink) LastBatch(ctx context.Context, r history.Result, writer string) (uint64, error) {
+	db := s.writer.Database
+	defer func() { _ = db.Close() }() // it has only read
+	if err := db.Connect(ctx, r.Task); err != nil {
+		return 0, err
+	}
+	if exists, err := db.Exists(ctx, "gstorm_commits"); !exists {
+		return 0, err
+	}
+	record, err := db.ReadRecord(ctx, writer)
+	return record.Number, err
+}
+
 // read returns the change of a tuple; nil: it has no row, or the sink makes a dead letter of it.
 func (c *comparer) read(ctx context.Context, t *gstorm.Tuple) (*Change, error) {
 	name, invalid := c.changes.nameOf(t)

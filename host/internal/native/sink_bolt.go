@@ -57,6 +57,7 @@ func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writer
 	if b.Env.Plan.Corrects(b.Component.ID) {
 		w.outbox.ExpectCorrection()
 	}
+	w.outbox.ExpectSnapshots(b.Env.Plan.SnapshotsFor(b.Component))
 	b.opened = w.compareAtStart
 	b.ConvertRuns()
 	b.Memory.Outbox, b.interruptible, b.AnswersAtOnce = w.outbox, false, true

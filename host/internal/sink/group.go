@@ -7,6 +7,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/stored"
 	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 )
 
 const (
@@ -52,6 +53,7 @@ type sealedValue struct {
 	recorded      uint64
 	since         uint64
 	target        string
+	snapshots     string
 	groups        []*Group
 	open, deleted bool
 }
@@ -72,6 +74,9 @@ func (v *sealedValue) text() json.RawMessage {
 	}
 	if v.recorded > 0 {
 		text = fmt.Appendf(text, `"recorded":%d,"target":%q,"since":%d,`, v.recorded, v.target, v.since)
+	}
+	if v.snapshots != "" {
+		text = append(jsontext.AppendString(append(text, `"snapshots":`...), v.snapshots), ',')
 	}
 	text = append(text, `"groups":[`...)
 	for i, g := range v.groups {

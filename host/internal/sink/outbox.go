@@ -47,6 +47,7 @@ type Outbox struct {
 	ordered   bool   // the sink upserts; see Retry
 	whole     bool   // see KeepWhole
 	corrected bool   // see ExpectCorrection
+	snapshots string // see ExpectSnapshots
 
 	mu        sync.Mutex  // guards all below
 	own       *sender     // nil before name is called
@@ -76,6 +77,8 @@ type sender struct {
 	name    string
 	next    uint64 // number of the next group
 	changed bool   // the state has other groups of it, or a number that is no longer needed
+	// snapshots is the last ID of ExpectSnapshots with which its record was compared. A worker that restarts has the same one, and gets no snapshots.
+	snapshots string
 	history
 }
 
@@ -144,7 +147,7 @@ func (o *Outbox) Restore(change *state.Change) error {
 		return err
 	}
 	s := o.sender(names[0])
-	s.next = value.Next
+	s.next, s.snapshots = value.Next, value.Snapshots
 	s.history = history{target: value.Target, since: value.Since, recorded: value.Recorded, written: value.Next - 1 - uint64(len(value.Groups)), reach: value.Next - 1}
 	for i, text := range value.Groups {
 		g, err := readGroup(text)
@@ -277,7 +280,7 @@ func (o *Outbox) Seal(now int64) iter.Seq[state.Change] {
 		if !s.changed {
 			continue
 		}
-		v := sealedValue{key: `["` + s.name + `"]`, next: s.next, recorded: s.recorded, since: s.since, target: s.target}
+		v := sealedValue{key: `["` + s.name + `"]`, next: s.next, recorded: s.recorded, since: s.since, target: s.target, snapshots: s.snapshots}
 		v.groups = slices.DeleteFunc(slices.Clone(o.sealed), func(g *Group) bool { return g.Commit.Writer != s.name })
 		s.changed = false
 		if len(v.groups) == 0 && o.isForeign(s) && (s.compared || !o.hasHistory(s)) {

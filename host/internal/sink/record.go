@@ -102,7 +102,7 @@ To continue, either:
 To continue, either:
   - put back the newest data of the target: nothing is repeated or skipped
   - for tables with a key, compute the rows again from the history: start with --rebuild NAME --write for each sink, and with --set gstorm.rebuild.id=TEXT if the last run had these flags. gstorm verify shows what differs
-  - for a copy of captured tables, start from a savepoint of this checkpoint, with --resnapshot TABLE for each table. Add the flags above for the other sinks
+  - for a copy of captured tables, start with --resnapshot TABLE for each table of its spout. Add the flags above for the other sinks
   - for totals whose history is gone, give their sink another name and another table: a query writes its stored result there in full
   - start from an earlier savepoint, or without state: all sinks write again the results of the input since then, as far as the sources replay it. Totals whose input has partly expired are overwritten with those of the rest
   - start from a savepoint of this checkpoint: nothing is repeated, and what the target has lost stays missing` + fromSavepoint
@@ -120,6 +120,10 @@ func (o *Outbox) isForeign(s *sender) bool { return !strings.HasPrefix(s.name, o
 // ExpectCorrection says that a rebuild will write the rows of the target again, so its record may be behind at the start. It is called
 // before the run starts.
 func (o *Outbox) ExpectCorrection() { o.corrected = true }
+
+// ExpectSnapshots says that the sink copies captured tables, and that the request with an ID takes a new snapshot of each. So its record may be
+// behind at the first start with that ID. It is called before the run starts.
+func (o *Outbox) ExpectSnapshots(id string) { o.snapshots = id }
 
 // Uncompared returns the name of a sender whose record has to be compared before anything is written; "": there is none.
 func (o *Outbox) Uncompared() string {
@@ -144,24 +148,38 @@ func (o *Outbox) Compares(writer string) bool {
 	return o.hasHistory(o.sender(writer))
 }
 
+// The warnings of Compare for a target that is behind, and gets its rows again.
+const (
+	restoredTarget          = "the target lacks batches that were written to it, as after a restore; the run continues, because "
+	restoredBeforeSnapshots = restoredTarget + "its new snapshots write the rows again"
+	restoredBeforeRebuild   = restoredTarget + "its rebuild writes the rows again. " +
+		"With --since, earlier rows stay as they were restored: choose a time before the oldest row that has changed since the backup"
+)
+
 // Compare checks the record that a target has of a sender. The error is a *Mismatch. The caller logs the warning, unless it is "".
 func (o *Outbox) Compare(writer string, r gstorm.Record) (warning string, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s := o.sender(writer)
 	before := s.history
-	isRestored := o.corrected && !s.compared && r.Number < s.recorded
+	getsSnapshots := o.snapshots != "" && o.snapshots != s.snapshots
+	isRestored := (o.corrected || getsSnapshots) && !s.compared && r.Number < s.recorded
 	if isRestored {
 		s.recorded = r.Number
 	}
 	warning, m := s.compare(r)
 	if isRestored && warning == "" {
-		warning = "the target lacks batches that were written to it, as after a restore; the run continues, because its rebuild writes the rows again. " +
-			"With --since, earlier rows stay as they were restored: choose a time before the oldest row that has changed since the backup"
+		warning = restoredBeforeRebuild
+		if getsSnapshots {
+			warning = restoredBeforeSnapshots
+		}
 	}
 	if m != nil {
 		m.Writer = writer
 		return "", m
+	}
+	if getsSnapshots {
+		s.snapshots, s.changed = o.snapshots, true
 	}
 	s.changed = s.changed || s.recorded != before.recorded || o.isForeign(s) // it can be deleted now
 	if !before.compared {

@@ -13,7 +13,6 @@ import (
 	"github.com/gstorm/gstorm/internal/model/rowdiff"
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/model/timerange"
-	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
 // earlierRows is the note for a repair with lookups and without a range.
@@ -23,15 +22,17 @@ const earlierRows = "rows from before a change of that table may be right as the
 func (v *verification) planRepair() {
 	var rebuilt []*Output
 	for _, output := range v.report.Outputs {
-		if !output.Differs() {
+		if !output.Differs() && !output.isRestored {
 			continue
+		}
+		if output.isRestored {
+			output.Notes = append(output.Notes, "its database lacks batches that the job has written, as after the restore of a backup, so the job only starts with a repair")
 		}
 		output.Notes = append(output.Notes, output.caveats...)
 		v.report.IsRunning = v.report.IsRunning || output.isRunning
 		sink := v.version.Component(output.id)
 		from := v.version.Component(sink.Inputs[0].From)
 		_, isKeyed := tables.SinkKey(&sink.Component)
-		isCopy := sink.Implementation.Options["changes"] == true && v.isCopyOfCaptured(from)
 		switch {
 		case output.hasNewFailures:
 			output.Notes = append(output.Notes, "no repair is offered, because it would delete the results of the rows on which your code fails: fix the code or its environment first")
@@ -41,7 +42,7 @@ func (v *verification) planRepair() {
 		case output.hasEarlierLookups:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves it out, because it may be right. It %s. If the table has not changed, add --rebuild %s yourself", evolve.EarlierLookups, output.Name))
 			continue
-		case isCopy:
+		case v.version.CopiedSpout(sink) != nil:
 			v.resnapshot(output)
 			continue
 		case from.Kind == gstorm.SpoutKind && len(from.Consumers[gstorm.DefaultStream]) > 1:
@@ -178,14 +179,6 @@ func (v *verification) hasEndedInput() bool {
 	return slices.Contains(slices.Collect(maps.Values(v.plan.Rebuild().Watermarks)), plan.EndOfInput)
 }
 
-// isCopyOfCaptured reports whether the tuples of a component are captured changes, which at most a filter has selected.
-func (v *verification) isCopyOfCaptured(c *plan.Component) bool {
-	for c.Kind == gstorm.BoltKind && c.Implementation.Name == "filter" {
-		c = v.version.Component(c.Inputs[0].From)
-	}
-	return c.Has(trait.Captures)
-}
-
 func (v *verification) addRepair(flag, operand string) {
 	for i := 1; i < len(v.report.Repair); i++ {
 		if v.report.Repair[i-1] == flag && v.report.Repair[i] == operand {
@@ -195,17 +188,17 @@ func (v *verification) addRepair(flag, operand string) {
 	v.report.Repair = append(v.report.Repair, flag, operand)
 }
 
-// resnapshot repairs the tables of a copy that differ. If their names do not tell their sources, it takes all.
+// resnapshot repairs the tables of a copy that differ. If their names do not tell their sources, or the copy was restored, it takes all.
 func (v *verification) resnapshot(output *Output) {
 	bare := func(name string) string { return strings.Trim(name[strings.LastIndexByte(name, '.')+1:], "\"`") }
 	sources := v.capturedBefore(output.id)
 	for _, table := range output.Tables {
 		own := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return bare(source) != bare(table.Name) })
-		if len(own) == 0 {
+		if len(own) == 0 || output.isRestored {
 			own = sources
 		}
 		for _, source := range own {
-			if table.Differs() {
+			if table.Differs() || output.isRestored {
 				v.addRepair("--resnapshot", source)
 			}
 		}

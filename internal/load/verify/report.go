@@ -48,6 +48,7 @@ type Output struct {
 	isRunning    bool
 	reliableFrom string // the first time after the earliest result, if the table has older rows
 
+	isRestored        bool // its target lacks batches that the checkpoint knows as written
 	hasEarlierLookups bool // see evolve.EarlierLookups
 	mayLoseRows       bool // its extra rows may be right ones, whose input is gone
 	hasNewFailures    bool // code before it has failed on more tuples than the job has dead letters of

@@ -36,6 +36,7 @@ type writes struct {
 	follower *disk.Follower
 	stop     chan struct{}
 	polling  sync.WaitGroup
+	recorded map[outbox]uint64 // state.Waiting.Recorded of the first checkpoint; it does not change once that is read
 
 	mu       sync.Mutex                            // guards all below
 	first    uint64                                // the number of the checkpoint
@@ -59,7 +60,7 @@ type backlog struct {
 
 // newWrites is called before the checkpoint is read.
 func newWrites(dir, scratch string) (_ *writes, err error) {
-	w := &writes{stop: make(chan struct{}), pending: map[outbox]*backlog{}, values: map[string]map[string]json.RawMessage{}}
+	w := &writes{stop: make(chan struct{}), recorded: map[outbox]uint64{}, pending: map[outbox]*backlog{}, values: map[string]map[string]json.RawMessage{}}
 	if w.earlier.file, err = os.CreateTemp(scratch, "earlier"); err != nil {
 		return nil, err
 	}
@@ -156,8 +157,12 @@ func (w *writes) addStored(c *state.Change) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var waiting state.Waiting
+	at := outbox{strings.Clone(c.Component), c.Key}
 	if json.Unmarshal(c.Value, &waiting) == nil && waiting.Tuples > 0 {
-		w.pending[outbox{strings.Clone(c.Component), c.Key}] = &backlog{next: waiting.Next}
+		w.pending[at] = &backlog{next: waiting.Next}
+	}
+	if waiting.Recorded > 0 {
+		w.recorded[at] = waiting.Recorded
 	}
 	return w.later.add(c)
 }

@@ -41,6 +41,8 @@ type Comparer interface {
 	// Compare returns the differences of each table of the target, and leaves it as it is. sources has the names of the captured tables that
 	// the sink copies. If a row differs, Compare calls written once it has read the target.
 	Compare(ctx context.Context, r Result, sources []string, written func() (Writes, error)) ([]rowdiff.Table, error)
+	// LastBatch returns the number in the target's record of a writer; 0: it has none. It follows Compare.
+	LastBatch(ctx context.Context, r Result, writer string) (uint64, error)
 }
 
 // View is the built-in bolt of a view.

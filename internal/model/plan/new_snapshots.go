@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -125,6 +126,35 @@ func (p *Plan) ResnapshotFlags(spout *Component) string {
 		}
 	}
 	return strings.Join(slices.Compact(flags), " ")
+}
+
+// CopiedSpout returns the change spout whose tuples a sink applies as they are, after at most some filters; nil: the sink is no such copy.
+func (p *Plan) CopiedSpout(sink *Component) *Component {
+	if sink.Implementation.Options["changes"] != true || len(sink.Inputs) != 1 {
+		return nil
+	}
+	from := p.Component(sink.Inputs[0].From)
+	for from.isOneOf("filter") && len(from.Inputs) == 1 {
+		from = p.Component(from.Inputs[0].From)
+	}
+	if !captures(&from.Implementation) {
+		return nil
+	}
+	return from
+}
+
+// SnapshotsFor returns what identifies the request of --resnapshot, if a sink is a copy and gets a new snapshot of all its tables; otherwise "".
+func (p *Plan) SnapshotsFor(sink *Component) string {
+	spout := p.CopiedSpout(sink)
+	if spout == nil || spout.Implementation.Options[rowkind.NewSnapshotOption] == rowkind.NoSnapshot {
+		return ""
+	}
+	named := Names(spout.Config[gstorm.Resnapshot])
+	if !containsAll(named, spout.CapturedTables()) {
+		return ""
+	}
+	id, _ := spout.Config[gstorm.ResnapshotID].(string)
+	return cmp.Or(id, strings.Join(named, ","))
 }
 
 func (c *Component) isBuiltinWithState() bool {

@@ -107,6 +107,7 @@ func Build(t *gstorm.Topology, name string, overrides gstorm.Config) (*Plan, err
 	}
 	p.declareKeys()
 	p.findTypedInputs()
+	p.keepKeysApart()
 	p.tagJSON()
 	p.askForOldRows()
 	p.chooseNewSnapshots()

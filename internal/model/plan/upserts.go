@@ -62,6 +62,22 @@ func (p *Plan) declareKeys() {
 	}
 }
 
+// keepKeysApart sets the option exact_keys of each sink that holds a table, because the rows of different keys must not replace each other.
+func (p *Plan) keepKeysApart() {
+	for i := range p.Components {
+		sink := &p.Components[i]
+		options := sink.Implementation.Options
+		if isOpen := sink.Has(trait.CollatesKeys) && options != nil && options["exact_keys"] == nil; !isOpen {
+			continue
+		}
+		getsTable := len(sink.Inputs) == 1 && p.Component(sink.Inputs[0].From).Config[gstorm.StreamKind] != nil
+		if getsTable || p.CopiedSpout(sink) != nil {
+			sink.Implementation.Options = maps.Clone(options)
+			sink.Implementation.Options["exact_keys"] = true
+		}
+	}
+}
+
 func captures(spout *gstorm.Implementation) bool {
 	return trait.OfSpout(spout.Name).Has(trait.Captures)
 }

@@ -83,6 +83,12 @@ func (f Fields) Lacked(values []any) (lacked, replaced []string) {
 	return lacked, replaced
 }
 
+// ReplacesChanges reports whether the values of a tuple have rowkind.ReplacesChanges.
+func (f Fields) ReplacesChanges(values []any) bool {
+	names, _ := valueAt(values, f.unchanged).([]any)
+	return slices.Contains(names, any(rowkind.ReplacesChanges))
+}
+
 // valueAt returns nil for a place that the values lack, as those of an older dead letter may.
 func valueAt(values []any, place int) any {
 	if place < 0 || place >= len(values) {

@@ -235,8 +235,6 @@ type query struct {
 	inSnapshot       bool     // the last tuple of a captured table is in a snapshot
 	fromSnapshot     bool     // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
 
-	hasWarnedOfNetChanges bool
-
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow
 	answers packed.AnswerViewer
@@ -400,7 +398,7 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 			reloadStep, q.inSnapshot = []any{operator.Reloaded}, true
 		case rowkind.MarkRows:
 			change.Sign, reloadStep = 0, []any{operator.Mark}
-			q.warnOfNetChanges()
+			q.warnOfNetChanges(input, values)
 		case rowkind.SweepRows:
 			change.Sign, reloadStep = 0, []any{operator.Sweep}
 		case "delete":

@@ -129,13 +129,11 @@ func (q *query) noteOrigin(input int, values []any, row value.Row) (isOutdated b
 	return isOutdated
 }
 
-// warnOfNetChanges is called when a new snapshot may take the place of the unread changes of a table. It warns once, because one that
-// follows a cascade in MySQL replaces none, looks the same, and can come every second.
-func (q *query) warnOfNetChanges() {
-	if q.form == changeform.Changes && q.context != nil && !q.hasWarnedOfNetChanges {
-		q.hasWarnedOfNetChanges = true
-		q.context.Logger.Warn("after --resnapshot or a swap, the new snapshot replaces the changes that the job has not read, so a row that has passed several states meanwhile makes one event: " +
-			"run with --catch-up before you use --resnapshot. Before a table is swapped or renamed, or its key is, pause the writers until the table is loaded again")
+// warnOfNetChanges gets the values of the tuple that begins a new snapshot, and warns if that takes the place of events.
+func (q *query) warnOfNetChanges(input int, values []any) {
+	if q.form == changeform.Changes && q.context != nil && q.captured[input].ReplacesChanges(values) {
+		q.context.Logger.Warn("the new snapshot replaces changes that the job can't read from the database's log, so a row that has passed several states meanwhile makes one event. " +
+			"If a migration swaps a table, pause its writers until the table is loaded again")
 	}
 }
 

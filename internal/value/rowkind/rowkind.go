@@ -115,6 +115,9 @@ const (
 	ReplacedPrefix = "gstorm.replaced:" // the table may have the values of the column that it has replaced
 )
 
+// ReplacesChanges is an element of UnchangedColumns in a MarkRows whose snapshot takes the place of changes that were not emitted.
+const ReplacesChanges = "gstorm.replaces_changes"
+
 // ReloadOperation is the last field of a spout that loads a table again by difference. It is no column either.
 const ReloadOperation = "reload_operation"
 

@@ -39,7 +39,7 @@ var bolts = map[string]Set{
 	"map":           {Scales, Pure},
 	"match":         {Scales},
 	"mqtt":          {Sink},
-	"mysql":         {Sink, Upserts, Columns},
+	"mysql":         {Sink, Upserts, Columns, CollatesKeys},
 	"nats":          {Sink},
 	"once":          {Scales},
 	"opensearch":    {Sink, Upserts},

@@ -42,6 +42,7 @@ const (
 	ParallelSink Trait = "ParallelSink" // several tasks can write one table of SQL
 	Upserts      Trait = "Upserts"      // it replaces and deletes rows by the options upsert and changes
 	Columns      Trait = "Columns"      // it writes each field to a typed column, and understands tagged JSON
+	CollatesKeys Trait = "CollatesKeys" // its target can take different texts for one key, and it has the option exact_keys
 )
 
 // Set has the traits of one component.

@@ -211,7 +211,7 @@ func (c *Claim) refusal(s status) error {
 		owner = "the job " + s.owner.Job + ", which runs without --state"
 	}
 	return broker.Permanent(fmt.Errorf("replication slot %s belongs to %s. To run beside it, set the option group to a new name. "+
-		"After a takeover, a copy with start: first needs --resnapshot TABLE to remove deleted rows. "+
+		"After a takeover, a copy with start: first needs --resnapshot TABLE to remove deleted rows, and a table makes no events of the unread changes. "+
 		"If that owner is gone for good, take the slot over with --set %s=%s", c.slot, owner, gstorm.SlotTakeover, c.takeover(s)))
 }
 

@@ -1,0 +1,118 @@
+package copies
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gstorm/gstorm/internal/testkit/harness"
+	"github.com/gstorm/gstorm/internal/testkit/programtest"
+)
+
+const quantities = `from gostorm import Builtin, Topology, table
+
+
+def notify(old, new):
+    with open(%q, "a") as sent:
+        print((new or old)["id"], old and old["quantity"], new and new["quantity"], sep=":", file=sent)
+
+
+class Shop(Topology):
+    orders = table(Builtin.spec("%s_changes", url=%q, tables="orders", types={"id": int, "quantity": int}, fields=["id", "quantity"]), key="id")
+    orders.changes().peek(notify)
+`
+
+// netEffect is a part of the warning that a new snapshot takes the place of events.
+const netEffect = "replaces changes that the job can't read"
+
+// command runs gstorm to its end, and returns what it has printed.
+func command(t *testing.T, arguments ...string) (string, error) {
+	program, err := programtest.Gstorm()
+	must(t, err)
+	out, err := exec.Command(program, arguments...).CombinedOutput()
+	return string(out), err
+}
+
+// Order 1 passes two states before an event that needs a new snapshot, and order 2 passes two after it.
+func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
+	harness.Slow(t, "a minute")
+	const (
+		all        = "1:1:5 1:5:6 2:2:7 2:7:8"
+		fillsCopy  = "INSERT INTO migrated SELECT * FROM orders; "
+		reload     = "CREATE TABLE saved AS SELECT * FROM orders WHERE id <> 3; TRUNCATE orders; INSERT INTO orders SELECT * FROM saved"
+		dropsSlots = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = 'source'"
+	)
+	cases := []struct {
+		name, kind, statements string
+		isRequested, isWarned  bool
+		table, want            string
+	}{
+		{name: "the flag", isRequested: true, want: all},
+		{name: "a rename", statements: "ALTER TABLE orders RENAME TO sales", table: "sales", want: all},
+		{name: "a truncate and a load", statements: reload, isRequested: true, want: all + " 3:3:None"},
+		{
+			name: "a swap", kind: mysql, want: all,
+			statements: "CREATE TABLE migrated LIKE orders; " + fillsCopy + "RENAME TABLE orders TO retired, migrated TO orders",
+		},
+		{
+			name: "a swap", kind: postgres, isWarned: true, want: "1:1:5 1:5:6 2:2:8",
+			statements: "CREATE TABLE migrated (LIKE orders INCLUDING ALL); " + fillsCopy + "ALTER TABLE orders RENAME TO retired; ALTER TABLE migrated RENAME TO orders",
+		},
+		{
+			name: "a logged statement", kind: mysql, isRequested: true, want: all + " 3:3:4",
+			statements: "SET binlog_format = STATEMENT; UPDATE orders SET quantity = 4 WHERE id = 3; SET binlog_format = ROW",
+		},
+		{
+			name: "a column that had another name", kind: postgres, isRequested: true, want: all + " 3:3:4",
+			statements: "ALTER TABLE orders RENAME quantity TO amount; UPDATE orders SET amount = 4 WHERE id = 3; ALTER TABLE orders RENAME amount TO quantity",
+		},
+		{name: "a lost log", kind: postgres, statements: dropsSlots, isRequested: true, isWarned: true, want: "1:1:6 2:2:8"},
+		{name: "a lost log", kind: mysql, statements: "RESET MASTER", isRequested: true, isWarned: true, want: "1:1:6 2:2:8"},
+	}
+	for _, kind := range []string{postgres, mysql} {
+		server := startServer(t, kind)
+		for _, c := range cases {
+			if c.kind != "" && c.kind != kind {
+				continue
+			}
+			t.Run(kind+"/"+c.name, func(t *testing.T) {
+				s, dir := newShop(t, server, nil), t.TempDir()
+				file, sent, table := filepath.Join(dir, "shop.py"), filepath.Join(dir, "sent"), cmp.Or(c.table, "orders")
+				job := fmt.Sprintf(quantities, sent, kind, s.source.url)
+				catchUp := func(text string, flags ...string) string {
+					must(t, os.WriteFile(file, []byte(text), 0o600))
+					log, err := command(t, slices.Concat([]string{"run", file, "--state", file + ".state", "--catch-up"}, flags)...)
+					if err != nil {
+						t.Fatal(err, log)
+					}
+					return log
+				}
+				catchUp(job)
+				s.run(s.source, "UPDATE orders SET quantity = 5 WHERE id = 1; UPDATE orders SET quantity = 6 WHERE id = 1")
+				harness.WaitFor(t, func() bool { // until the server has noticed the end of the run
+					return kind == mysql || s.query(s.source, "SELECT 1 FROM pg_replication_slots WHERE active") == nil
+				})
+				s.run(s.source, c.statements)
+				s.run(s.source, fmt.Sprintf("UPDATE %s SET quantity = 7 WHERE id = 2; UPDATE %[1]s SET quantity = 8 WHERE id = 2", table))
+				var flags []string
+				if c.isRequested {
+					flags = []string{"--resnapshot", table}
+				}
+				log := catchUp(strings.Replace(job, `tables="orders"`, fmt.Sprintf("tables=%q", table), 1), flags...)
+				events, err := os.ReadFile(sent)
+				must(t, err)
+				if got := strings.Join(slices.Sorted(slices.Values(strings.Fields(string(events)))), " "); got != c.want {
+					t.Errorf("the events are %s, want %s:\n%s", got, c.want, log)
+				}
+				if strings.Contains(log, netEffect) != c.isWarned {
+					t.Errorf("the warning should be there: %t\n%s", c.isWarned, log)
+				}
+			})
+		}
+	}
+}
