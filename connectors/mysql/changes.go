@@ -308,7 +308,7 @@ func (c *changes) metadataOf(table string, what change) (values []any, err error
 				values[i] = what.timestamp
 			}
 		case name == "snapshot_row":
-			values[i] = what.copied && !capture.IsDifference(what.operation)
+			values[i] = what.copied && (c.replay != nil || !c.sent.Source.Reloads.IsDifference(what.operation))
 		case name == "unchanged", name == "unchanged_columns":
 			notes := []any{}
 			for _, note := range what.notes {

@@ -51,9 +51,22 @@ func (c *changes) readsBacklog() bool {
 	return c.sent.Source != nil && len(c.sent.Source.Reloads) > 0 && c.sent.Source.Reloads.ReadsAllBacklogs(c.tableNames())
 }
 
-// nameBeforeRename returns the table that the spout has read before its only present one, if that name is gone; otherwise the zero value.
-func (c *changes) nameBeforeRename(ctx context.Context, scope capture.Scope) (tableName, error) {
-	former := scope.Predecessor(c.values)
+// renamedTables returns the tables that are new to the spout, if one that it has read before is gone. A copy may have their rows.
+func (c *changes) renamedTables(ctx context.Context, scope capture.Scope) ([]*table, error) {
+	added := slices.DeleteFunc(slices.Clone(c.tables), func(t *table) bool { return slices.Contains(scope.Tables, c.listed[t]) || !c.repairsTable(t) })
+	for _, former := range scope.Tables {
+		if slices.Contains(c.values.Texts("tables"), former) {
+			continue
+		}
+		if gone, err := c.nameIfGone(ctx, former); gone.name != "" || err != nil {
+			return added, err
+		}
+	}
+	return nil, nil
+}
+
+// nameIfGone returns the table that the option tables had under a name, if that no longer exists; otherwise the zero value.
+func (c *changes) nameIfGone(ctx context.Context, former string) (tableName, error) {
 	if former == "" {
 		return tableName{}, nil
 	}
@@ -111,8 +124,11 @@ func (c *changes) reloadOrStop(ctx context.Context, t *table, at offset, d drift
 	for _, t := range tables {
 		capture.LogReload(c.task, c.listed[t], d.cause)
 		followsEdit := c.widensTable && !c.loaded
-		source.Reloads = source.Reloads.Start(t.String(), d.sweeps, !c.hasWholeSnapshot(t) || followsEdit)
-		source.Reloads = source.Reloads.AfterBacklog(t.String(), capture.PolicyOf(c.task, c.values), false)
+		if isFirst := !c.hasWholeSnapshot(t) || followsEdit; d.sweeps {
+			source.Reloads = source.Reloads.Start(t.String(), true, isFirst).AfterBacklog(t.String(), capture.PolicyOf(c.task, c.values), false)
+		} else {
+			source.Reloads = source.Reloads.StartMigration(t.String(), isFirst)
+		}
 		at.Snapshot = slices.DeleteFunc(slices.Clone(at.Snapshot), func(s segment) bool { return s.Table == t.String() })
 	}
 	return at.with(source), nil

@@ -94,7 +94,7 @@ func (c *changes) checkFields() error {
 }
 
 // plan fits the offset to the option tables and to --resnapshot.
-func (c *changes) plan(ctx context.Context, parents map[*table][]*table) (err error) {
+func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	var source sourceState
 	if c.sent.Source != nil {
 		source = *c.sent.Source
@@ -109,7 +109,11 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) (err er
 	if isSuccessor {
 		named = c.tables
 	}
-	again := capture.WithReferencing(named, c.tables, capture.LinkNamesakes(c.tables, parents, bareName))
+	renamed, err := c.renamedTables(ctx, source.Scope)
+	if err != nil {
+		return err
+	}
+	again := capture.WithReferencing(slices.Concat(named, renamed), c.tables, capture.LinkNamesakes(c.tables, parents, bareName))
 	next := sourceState{Requests: request.Record(source.Requests), Replicated: source.Replicated, Columns: map[string]columnTypes{}}
 	if policy.Skips && len(again) > 0 {
 		c.task.Logger.Info("the spout continues without a new snapshot, because it emits only new changes")
@@ -120,7 +124,7 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) (err er
 	var segments []segment // a table that is no longer read gets a new snapshot if it is added again
 	for _, t := range c.tables {
 		name, renewed := t.String(), slices.Contains(again, t)
-		if isSuccessor {
+		if isSuccessor || slices.Contains(renamed, t) {
 			capture.LogReload(c.task, c.listed[t], "the spout has read another table before")
 		} else if renewed {
 			c.task.Logger.Info("the table gets a new snapshot, because --resnapshot names it, a table that it references, or one of the same name", "table", c.listed[t])
@@ -152,7 +156,7 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) (err er
 	}
 	next.Reloads = reloads.After(source.Scope.Edit(c.values))
 	if isSuccessor || source.Reloads.ReadsAllBacklogs(c.tableNames()) {
-		if c.formerName, err = c.nameBeforeRename(ctx, source.Scope); err != nil {
+		if c.formerName, err = c.nameIfGone(ctx, source.Scope.Predecessor(c.values)); err != nil {
 			return err
 		}
 	}

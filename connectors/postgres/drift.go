@@ -90,9 +90,6 @@ func (c *changes) emits(column string) bool {
 	return len(fields) == 0 || slices.Contains(fields, column)
 }
 
-// renamedLabel ends the cause of a drift after which the rows mean what they did.
-const renamedLabel = "has an enum whose value was renamed"
-
 // columnDrift compares the emitted columns.
 func (c *changes) columnDrift(ctx context.Context, was, now *shape) (string, error) {
 	rewritten := slices.ContainsFunc(now.Parts, func(p part) bool {
@@ -126,7 +123,7 @@ func (c *changes) columnDrift(ctx context.Context, was, now *shape) (string, err
 		case !widens(*old, a):
 			what, rows = "was converted to another type", "true"
 		case slices.ContainsFunc(old.Labels, func(label string) bool { return !slices.Contains(a.Labels, label) }) && old.Type == a.Type:
-			what = renamedLabel
+			what = "has an enum whose value was renamed"
 		case rewritten && old.Altered != a.Altered && (c.refreshesFreely(now) || !retypedBy(was, now, a.Altered)): // a widening can have a USING
 			what, rows = "was rewritten by ALTER TABLE", fmt.Sprintf("xmin = '%d'::xid", a.Altered)
 		}

@@ -214,7 +214,7 @@ func (c *changes) checkSent(p *published) error {
 			return capture.Stop(c.task, cause, p.root.listed)
 		}
 		if !c.untouched(p.root) {
-			c.reloadNow(p.root, verdict{refresh, cause})
+			c.reloadNow(p.root, verdict{remedy: refresh, cause: cause})
 		}
 		return nil
 	}

@@ -212,7 +212,7 @@ func (c *changes) message(at change, operation string, timestamp int64, row reco
 		case name == rowkind.ServerTime:
 			value = c.serverTime(at, timestamp)
 		case name == "snapshot_row":
-			value = at.copied && !capture.IsDifference(operation)
+			value = at.copied && (c.replay != nil || !c.source.Reloads.IsDifference(operation))
 		case name == "unchanged" && row.reselected:
 			value = []any{}
 		case name == "unchanged", name == rowkind.UnchangedColumns:

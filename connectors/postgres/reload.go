@@ -2,9 +2,7 @@ package postgres
 
 import (
 	"context"
-	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gstorm/gstorm/connectors/broker"
@@ -75,7 +73,13 @@ func (s *shape) keyNames() (names []string) {
 	return slices.Sorted(slices.Values(names))
 }
 
-// swapped returns the tables for which followsSwap holds.
+// followsRename reports whether a table that is new to the spout is one that it has read under another name. A copy may have its rows.
+func (c *changes) followsRename(table *relation, now *shape) bool {
+	hadOtherName := slices.ContainsFunc(c.source.Tables, func(was shape) bool { return was.OID == now.OID && was.Name != table.name })
+	return hadOtherName && c.maySweep(table) && len(table.key) > 0
+}
+
+// swapped returns the tables for which followsSwap or followsRename holds.
 func (c *changes) swapped(ctx context.Context) (tables []*relation, err error) {
 	if !c.policy().Automatic {
 		return nil, nil
@@ -85,7 +89,7 @@ func (c *changes) swapped(ctx context.Context) (tables []*relation, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if c.followsSwap(table, c.source.shape(table), &now) {
+		if c.followsSwap(table, c.source.shape(table), &now) || c.followsRename(table, &now) {
 			tables = append(tables, table)
 		}
 	}
@@ -121,11 +125,11 @@ func (c *changes) knownParents() map[string][]string {
 // startReload adds the reload of a table to a source that is about to replace c.source. The table's snapshot starts at its first row.
 func (c *changes) startReload(next *source, table *relation, v verdict) {
 	hasNoRowsYet := (c.source.shape(table) == nil || c.isUnread(table)) && !c.isSuccessor(table)
-	onlyRelabels := strings.HasSuffix(v.cause, renamedLabel) && capture.FeedsTable(c.values)
-	if onlyRelabels {
-		c.task.Logger.Warn("changes from before this load can have the enum's former value, so a condition after the step changes has to accept both values", slog.String("table", table.listed))
+	if v.remedy == refresh && v.isOfColumns {
+		next.Reloads = next.Reloads.StartMigration(table.name, hasNoRowsYet)
+	} else {
+		next.Reloads = next.Reloads.Start(table.name, v.remedy == sweep, hasNoRowsYet)
 	}
-	next.Reloads = next.Reloads.Start(table.name, v.remedy == sweep, hasNoRowsYet || onlyRelabels)
 	c.sent.segments = &segments{slices.DeleteFunc(slices.Clone(c.sent.segments.all()), func(s segment) bool { return s.Table == table.name })}
 }
 

@@ -27,10 +27,13 @@ func (c *changes) newReader(task *gstorm.TaskContext) *slots.Reader {
 		r.FormerName = slotName("gstorm_" + group)
 	}
 	if group == "" && c.known { // package evolve gives it no offset of another job, except one that was reset
-		r.JobPrefix = slotName("gstorm_" + task.Topology + "_")
+		r.JobPrefix = jobPrefix(task)
 	}
 	return r
 }
+
+// jobPrefix begins the names of the slots of a job's spouts that have no option group.
+func jobPrefix(task *gstorm.TaskContext) string { return slotName("gstorm_" + task.Topology + "_") }
 
 // ownSlotName returns the name of the slot that the spout has if it shares none.
 func (c *changes) ownSlotName(task *gstorm.TaskContext) string {
@@ -97,6 +100,11 @@ func (c *changes) claimAndResume(ctx context.Context) error {
 	lacksOffset := c.snapshots() && !c.known // without checkpoints, the table gstorm_positions would have it
 	if err := c.share.Claim.Check(ctx, c.db, c.task, c.slot, lacksOffset); err != nil {
 		return explain(err)
+	}
+	if !c.values.Has("group") {
+		if err := c.share.Claim.CheckJob(ctx, c.db, c.task, jobPrefix(c.task)); err != nil {
+			return explain(err)
+		}
 	}
 	return c.resume(ctx)
 }
@@ -169,10 +177,13 @@ func (c *changes) prepare(ctx context.Context, h *history) (publication uint32, 
 func (c *changes) checkPolicies(ctx context.Context) error {
 	requested := capture.Requested(c.task, c.values.Texts("tables"), c.source.Requests).Tables
 	for _, table := range c.tables {
-		if needsSnapshot := c.snapshots() && c.isUnread(table) || slices.Contains(requested, table.listed); !needsSnapshot {
+		needsSnapshot := c.snapshots() && c.isUnread(table) || slices.Contains(requested, table.listed)
+		if !needsSnapshot && !c.policy().Automatic {
 			continue
 		}
-		if err := policies.Check(ctx, c.db, table.name); err != nil {
+		if err := policies.Check(ctx, c.db, table.name); broker.IsPermanent(err) && !needsSnapshot {
+			c.task.Logger.Warn("the next migration that loads the table again will stop the spout", slog.Any("error", err))
+		} else if err != nil {
 			return explain(err)
 		}
 	}
@@ -315,9 +326,17 @@ func (c *changes) publish(ctx context.Context, task *gstorm.TaskContext) (marked
 		comment = "; COMMENT ON PUBLICATION " + name + " IS '" + publicationMade + "'"
 	}
 	if err := exec(ctx, c.db, sql+comment); err != nil {
-		return false, fmt.Errorf("the tables can't be published. Their owner can, with %s: %w", sql, err)
+		return false, fmt.Errorf("the tables can't be published. Their owner can, with %s%s: %w", sql, c.adviseGroup(), err)
 	}
 	return marked, nil
+}
+
+// adviseGroup returns how the spout and its siblings keep one slot with a publication of the user's; "": it has no siblings.
+func (c *changes) adviseGroup() string {
+	if !c.share.IsShared() {
+		return ""
+	}
+	return fmt.Sprintf(". For one slot in all, have that publish %s, and give each spout of this database the option group: %s", strings.Join(c.share.AllTables(), ", "), c.slot)
 }
 
 // withSiblingsTables returns the tables of a shared publication, given the spout's own. unidentified is as for addTables, and hasUpdates says

@@ -89,8 +89,9 @@ const (
 
 // verdict is the result of judge.
 type verdict struct {
-	remedy remedy
-	cause  string
+	remedy      remedy
+	cause       string
+	isOfColumns bool // the table has the same rows, and a migration has changed their values
 }
 
 func (v verdict) reloads() bool { return v.remedy >= refresh }
@@ -112,6 +113,7 @@ func (c *changes) judge(ctx context.Context, table *relation, was, now *shape) (
 		ofColumns, err = c.columnDrift(ctx, was, now)
 		ofKey, isOfParts := c.keyDrift(was, now), v.cause != ""
 		v.cause, onlyAddsOrChanges = cmp.Or(ofKey, v.cause, ofColumns), ofKey == ""
+		v.isOfColumns = !isOfParts
 		if isOnlyNoted := v.cause != "" && !isOfParts && !c.snapshots(); isOnlyNoted && err == nil {
 			c.task.Logger.Warn("the table has changed, and no changes are emitted for that", slog.String("table", table.listed), slog.String("cause", v.cause))
 			return verdict{}, nil
@@ -130,7 +132,7 @@ func (c *changes) judge(ctx context.Context, table *relation, was, now *shape) (
 	if stop != nil && table.blocked != "" {
 		stop = c.withdraw(ctx, table, stop)
 	}
-	return verdict{accept, v.cause}, stop
+	return verdict{remedy: accept, cause: v.cause}, stop
 }
 
 // checkFields returns an error if the option fields names a column that would always be null, or no longer has its type from the catalog.

@@ -49,8 +49,8 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 	)
 	cases := []struct {
 		name, kind, statements string
-		isRequested, isWarned  bool
-		table, want            string
+		isRequested            bool
+		table, want, warning   string
 	}{
 		{name: "the flag", isRequested: true, want: all},
 		{name: "a rename", statements: "ALTER TABLE orders RENAME TO sales", table: "sales", want: all},
@@ -60,7 +60,7 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 			statements: "CREATE TABLE migrated LIKE orders; " + fillsCopy + "RENAME TABLE orders TO retired, migrated TO orders",
 		},
 		{
-			name: "a swap", kind: postgres, isWarned: true, want: "1:1:5 1:5:6 2:2:8",
+			name: "a swap", kind: postgres, warning: netEffect, want: "1:1:5 1:5:6 2:2:8",
 			statements: "CREATE TABLE migrated (LIKE orders INCLUDING ALL); " + fillsCopy + "ALTER TABLE orders RENAME TO retired; ALTER TABLE migrated RENAME TO orders",
 		},
 		{
@@ -71,8 +71,12 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 			name: "a column that had another name", kind: postgres, isRequested: true, want: all + " 3:3:4",
 			statements: "ALTER TABLE orders RENAME quantity TO amount; UPDATE orders SET amount = 4 WHERE id = 3; ALTER TABLE orders RENAME amount TO quantity",
 		},
-		{name: "a lost log", kind: postgres, statements: dropsSlots, isRequested: true, isWarned: true, want: "1:1:6 2:2:8"},
-		{name: "a lost log", kind: mysql, statements: "RESET MASTER", isRequested: true, isWarned: true, want: "1:1:6 2:2:8"},
+		{
+			name: "a conversion", kind: postgres, warning: "a migration has changed values", want: all,
+			statements: "ALTER TABLE orders ALTER quantity TYPE bigint USING quantity * 100",
+		},
+		{name: "a lost log", kind: postgres, statements: dropsSlots, isRequested: true, warning: netEffect, want: "1:1:6 2:2:8"},
+		{name: "a lost log", kind: mysql, statements: "RESET MASTER", isRequested: true, warning: netEffect, want: "1:1:6 2:2:8"},
 	}
 	for _, kind := range []string{postgres, mysql} {
 		server := startServer(t, kind)
@@ -109,10 +113,55 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 				if got := strings.Join(slices.Sorted(slices.Values(strings.Fields(string(events)))), " "); got != c.want {
 					t.Errorf("the events are %s, want %s:\n%s", got, c.want, log)
 				}
-				if strings.Contains(log, netEffect) != c.isWarned {
-					t.Errorf("the warning should be there: %t\n%s", c.isWarned, log)
+				if !strings.Contains(log, c.warning) || c.warning != netEffect && strings.Contains(log, netEffect) {
+					t.Errorf("want the warning %q:\n%s", c.warning, log)
 				}
 			})
 		}
+	}
+}
+
+func TestACopyThatIsRenamedWithItsSourceGetsTheUnreadDeletes(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			server := startServer(t, kind)
+			s := newShop(t, server, server)
+			s.start(true)
+			s.until(s.difference)
+			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
+			<-s.copy.ended
+			s.run(s.source, "DELETE FROM orders WHERE id = 1; ALTER TABLE orders RENAME TO sales; DELETE FROM sales WHERE id = 2")
+			s.run(s.target, "ALTER TABLE orders RENAME TO sales")
+			job, err := os.ReadFile(s.copy.file)
+			must(t, err)
+			must(t, os.WriteFile(s.copy.file, []byte(strings.Replace(string(job), "[orders,", "[sales,", 1)), 0o600))
+			s.copy.start(false)
+			s.untilEqual("SELECT id FROM sales")
+			if report, err := s.copy.verify(); err != nil {
+				t.Errorf("verify: %v\n%s", err, report)
+			}
+		})
+	}
+}
+
+func TestARefusedRunWithoutStateLeavesNoSlot(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	s := newShop(t, startServer(t, postgres), nil)
+	file := filepath.Join(t.TempDir(), "shop.sql")
+	var script string
+	for _, table := range []string{"customers", "orders"} {
+		script += fmt.Sprintf(`CREATE TABLE %s (id BIGINT PRIMARY KEY) WITH ('connector' = 'postgres_changes', 'url' = '%s', 'table' = '%[1]s');
+			CREATE MATERIALIZED VIEW all_%[1]s AS SELECT count(*) FROM %[1]s;`, table, s.source.url)
+	}
+	must(t, os.WriteFile(file, []byte(script), 0o600))
+	if log, err := command(t, "run", file, "--state", file+".state", "--catch-up"); err != nil {
+		t.Fatal(err, log)
+	}
+	if log, err := command(t, "run", file, "--for", "1m"); err == nil || !strings.Contains(log, "belongs to a state of the job shop") {
+		t.Fatal(err, log)
+	}
+	if names := s.query(s.source, "SELECT slot_name FROM pg_replication_slots UNION SELECT pubname FROM pg_publication"); len(names) != 1 {
+		t.Errorf("the server has the slots and publications %v", names)
 	}
 }

@@ -166,6 +166,26 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 	}
 }
 
+func TestAChangeOfOnlyAConvertedFieldIsNamed(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	s, dir := newShop(t, startServer(t, postgres), nil), t.TempDir()
+	file := filepath.Join(dir, "shop.py")
+	job := fmt.Sprintf(payments, filepath.Join(dir, "sent"), postgres, s.source.url)
+	catchUp := func(flags ...string) (string, error) {
+		must(t, os.WriteFile(file, []byte(job), 0o600))
+		return command(t, append([]string{"run", file, "--state", file + ".state", "--catch-up"}, flags...)...)
+	}
+	if log, err := catchUp(); err != nil {
+		t.Fatal(err, log)
+	}
+	s.run(s.source, "UPDATE orders SET status = 'paid' WHERE id = 1; ALTER TABLE orders ALTER status DROP DEFAULT, ALTER status TYPE int USING length(status::text)")
+	job = strings.Replace(job, `"status": str`, `"status": int`, 1)
+	refusal, _ := catchUp() // it names the flag
+	if log, err := catchUp(strings.Fields(advisedRename.FindString(refusal))...); err != nil || !strings.Contains(log, "changes=1 first_keys=1") {
+		t.Error(err, log)
+	}
+}
+
 func TestAFieldThatIsAddedToAJobHasItsOldValues(t *testing.T) {
 	harness.Slow(t, "ten seconds")
 	for _, kind := range []string{postgres, mysql} {

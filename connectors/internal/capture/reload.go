@@ -76,6 +76,8 @@ type Reload struct {
 	First bool   `json:"first,omitempty"` // the consumers have never had all of its rows and columns, so its rows are no events
 	// Repairs says of a mark and sweep that it is a repair.
 	Repairs bool `json:"repairs,omitempty"`
+	// Migrates says of a refresh that only a migration of columns can make its rows differ, so they are no events.
+	Migrates bool `json:"migrates,omitempty"`
 	// Routine says of a repair that it follows a cascade, so it can come every second.
 	Routine bool `json:"routine,omitempty"`
 	// Misses says of a repair that the log lacks some of the application's changes.
@@ -134,6 +136,14 @@ func (r Reloads) Start(table string, sweeps, isFirst bool) Reloads {
 		next.Repairs, next.Routine, next.Misses = !sweeps, unfinished.Routine && !sweeps, unfinished.Misses
 	}
 	return append(r.Without(table), next)
+}
+
+// StartMigration is Start for the refresh after a migration of columns.
+func (r Reloads) StartMigration(table string, isFirst bool) Reloads {
+	unfinished, has := r.of(table)
+	next := r.Start(table, false, isFirst)
+	next[len(next)-1].Migrates = !has || unfinished.Migrates
+	return next
 }
 
 // StartRepair returns the reloads with a routine repair of a table that has none of them.
@@ -243,6 +253,8 @@ func HasNoRow(operation string) bool {
 }
 
 // IsDifference reports whether the tuples of an operation are events where they change a row, although a snapshot has made them.
-func IsDifference(operation string) bool {
-	return operation == rowkind.Reloaded || operation == rowkind.SweepRows
+// A spout that feeds a query has one table.
+func (r Reloads) IsDifference(operation string) bool {
+	followsMigration := len(r) == 1 && r[0].Migrates
+	return operation == rowkind.Reloaded && !followsMigration || operation == rowkind.SweepRows
 }

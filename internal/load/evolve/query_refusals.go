@@ -175,7 +175,7 @@ func (d *deciding) effectsOn(last *part, returns bool) effects {
 	case emitsChanges(last):
 		changes := effects{
 			rebuild: "it emits no changes of that history, so those of a database since the former version has stopped are lost. " +
-				"Run the former version with --catch-up first",
+				"Run the former version with --catch-up first, unless a migration has changed its columns: then keep the state, and rebuild once the job has caught up",
 			rename: "the job continues with its unread changes, and the next change of each row has the former version's row as old. " +
 				"A field in place of another one counts as renamed, and has its values. Any other new field, and one with another type, is null there until a captured table is loaded again, which this start does. " +
 				"Unread changes from before a migration have its former columns, so a condition on these can miss or repeat events, and a converted value can make a dead letter. " +

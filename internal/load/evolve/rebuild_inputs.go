@@ -132,7 +132,7 @@ func (r *rebuilding) replay(from string, table bool) {
 		case n.Kind == spoutKind && !r.hasOffsets(id):
 			r.refuse("spout %s can't be read again, so nothing after it can be rebuilt: only built-in spouts with offsets can. Use --reset-state, or backfill a new topology with --first", id)
 		case n.Kind == spoutKind:
-			if n.Earlier != "" {
+			if n.Earlier != "" && !r.isCaptured(id) { // a snapshot has only the present tables
 				r.doubt(consent.Source, "the history of spout %s includes what it has read from %s, and its source is %s now: %s has it read only that", id, secrets.URL(n.Earlier), secrets.URL(n.Target), flag(Reset, id))
 			}
 			earlier, twice := r.spec.Replays[id]

@@ -61,7 +61,7 @@ type Writer struct {
 	Lacked []string
 	// Replaced is Lacked for columns whose former values are those of another column.
 	Replaced []string
-	// Doubts gets the changes that lack one of these columns. It is only needed with them.
+	// Doubts gets the changes that lack the old value of one of these columns. It is only needed with them.
 	Doubts *Doubts
 }
 
@@ -118,24 +118,23 @@ func (w *Writer) fillLacked(updates []update) {
 	}
 	for i := range updates {
 		if fields := w.fill(&updates[i]); fields != nil {
-			w.Doubts.add(fields, updates[i].after, w.Key)
+			w.Doubts.Add(fields, updates[i].after, w.Key)
 		}
 	}
 }
 
 // fill gives the old row of an update the new values of the columns that it lacks, and returns the names of those that are in doubt.
 func (w *Writer) fill(u *update) (doubtful []string) {
-	if u.after == nil {
+	if u.before == nil || u.after == nil {
 		return nil
 	}
 	for column, c := range w.Columns {
 		isLacked, isReplaced := slices.Contains(w.Lacked, c.Name), slices.Contains(w.Replaced, c.Name)
-		switch {
-		case !isLacked && !isReplaced:
-		case u.before != nil && (isReplaced || u.before[column] == nil):
-			u.before = slices.Clone(u.before)
-			u.before[column], doubtful = u.after[column], append(doubtful, c.Name)
-		case u.after[column] == nil:
+		if lacksOldValue := isReplaced || isLacked && u.before[column] == nil; !lacksOldValue {
+			continue
+		}
+		u.before = slices.Clone(u.before)
+		if u.before[column] = u.after[column]; u.after[column] != nil { // the caller has noted a null
 			doubtful = append(doubtful, c.Name)
 		}
 	}

@@ -12,14 +12,14 @@ import (
 // mostNamedRows is how many keys the warning of Doubts has.
 const mostNamedRows = 50
 
-// Doubts has the changes for which a Writer has not known the value of a column. The zero value has none.
+// Doubts has the changes for which the value of a column was not known. The zero value has none.
 type Doubts struct {
 	fields, keys []string
 	changes      int
 }
 
-// add notes the change of a row with a key at some places.
-func (d *Doubts) add(fields []string, row value.Row, key []int) {
+// Add notes the change of a row with a key at some places, for which the values of some fields are not known.
+func (d *Doubts) Add(fields []string, row value.Row, key []int) {
 	d.changes++
 	for _, field := range fields {
 		if !slices.Contains(d.fields, field) {

@@ -231,9 +231,11 @@ type query struct {
 	form             changeform.Form
 	isOfFlow         bool     // its statements are those of a flow over tables
 	lacked, replaced []string // see changeform.Writer
-	keepsDeleted     bool     // the log says that the result keeps rows which a reloaded table has deleted
-	inSnapshot       bool     // the last tuple of a captured table is in a snapshot
-	fromSnapshot     bool     // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
+	doubts           changeform.Doubts
+	isReloadedRow    bool // the last tuple of a captured table is rowkind.Reloaded
+	keepsDeleted     bool // the log says that the result keeps rows which a reloaded table has deleted
+	inSnapshot       bool // the last tuple of a captured table is in a snapshot
+	fromSnapshot     bool // the last tuple is in a snapshot, or derives from such a tuple; only kept for a form with events
 
 	emitRow func(at int64, values []any) // see EmitBy; nil: the collector gets the results
 	viewers []*packed.Viewer             // by input, after borrow
@@ -390,8 +392,10 @@ func (q *query) read(input int, t *gstorm.Tuple) ([]operator.Change, error) {
 	q.applyReload(input, reload, change)
 	if table := q.stage.Inputs[input].Table; table != nil && table.Changes {
 		var reloadStep []any
-		switch operation := packed.Portable(change.Row[len(change.Row)-1]); operation {
+		operation := packed.Portable(change.Row[len(change.Row)-1])
+		switch q.isReloadedRow = operation == rowkind.Reloaded; operation {
 		case nil, "", "insert", "update", "upsert":
+			q.noteUnknownValues(input, change.Row)
 		case rowkind.Schema:
 			return nil, nil
 		case rowkind.Reloaded:

@@ -26,8 +26,9 @@ type keeper struct {
 	committed.Results
 	log *slog.Logger
 
-	leftOut bool // the log says that the changes of a snapshot are left out
-	doubts  changeform.Doubts
+	leftOut           bool // the log says that the changes of a snapshot are left out
+	hasNamedMigration bool // and those of a migration
+
 	late    late.Tuples
 	policy  *late.Policy // nil: the host has none
 	tables  lookupTables
@@ -291,11 +292,18 @@ func (k *keeper) send(changes []operator.Change, at time.Time, out *gstorm.Colle
 
 // logSnapshot says which events the form changes may lack.
 func (k *keeper) logSnapshot() {
-	if k.commits {
+	switch {
+	case k.leftOut && (k.hasNamedMigration || !k.isReloadedRow):
+	case k.isReloadedRow:
+		k.hasNamedMigration = true
+		k.log.Warn("a migration has changed values, which makes no events. Changes from before this load can have the former values, " +
+			"so a condition after the step changes has to take a former and a new value for the same")
+	case k.commits:
 		k.log.Info("changes leaves out the rows of the snapshot. If this state replaces a lost one, it emits nothing for what has changed in between")
-		return
+	default:
+		k.log.Warn("without checkpoints each run takes a new snapshot, so changes emits no events for what has changed between two runs: add --state DIRECTORY")
 	}
-	k.log.Warn("without checkpoints each run takes a new snapshot, so changes emits no events for what has changed between two runs: add --state DIRECTORY")
+	k.leftOut = true
 }
 
 // Export implements parallel.Query.
@@ -306,8 +314,7 @@ func (k *keeper) Export(changes []operator.Change, at int64, emit func(at int64,
 		return
 	}
 	if k.stage.Call == nil && k.form != "" {
-		if k.fromSnapshot && k.form == changeform.Changes && !k.leftOut && k.log != nil {
-			k.leftOut = true
+		if k.fromSnapshot && k.form == changeform.Changes && k.log != nil {
 			k.logSnapshot()
 		}
 		writer := changeform.Writer{Form: k.form, Columns: k.plan.Columns, Key: k.plan.Key, FromSnapshot: k.fromSnapshot, Lacked: k.lacked, Replaced: k.replaced, Doubts: &k.doubts}

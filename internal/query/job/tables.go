@@ -129,6 +129,27 @@ func (q *query) noteOrigin(input int, values []any, row value.Row) (isOutdated b
 	return isOutdated
 }
 
+// noteUnknownValues adds a change to q.doubts if it has null for a field that its table lacks. The result may not change at all then.
+func (q *query) noteUnknownValues(input int, row value.Row) {
+	if len(q.lacked)+len(q.replaced) == 0 {
+		return
+	}
+	fields := inputFields(q.stage.Inputs[input])
+	var unknown []string
+	var key []int
+	for place, field := range fields {
+		if isLacked := slices.Contains(q.lacked, field) || slices.Contains(q.replaced, field); isLacked && row[place] == nil {
+			unknown = append(unknown, field)
+		}
+		if slices.Contains(keyOf(q.stage.Inputs[input].Table.Table), field) {
+			key = append(key, place)
+		}
+	}
+	if unknown != nil {
+		q.doubts.Add(unknown, row, key)
+	}
+}
+
 // warnOfNetChanges gets the values of the tuple that begins a new snapshot, and warns if that takes the place of events.
 func (q *query) warnOfNetChanges(input int, values []any) {
 	if q.form == changeform.Changes && q.context != nil && q.captured[input].ReplacesChanges(values) {

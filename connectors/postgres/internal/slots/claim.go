@@ -85,6 +85,30 @@ func (c *Claim) Check(ctx context.Context, conn *pgconn.PgConn, task *gstorm.Tas
 	return nil
 }
 
+// CheckJob returns the error of Check for another slot whose name has a prefix, if that belongs to a state of the task's job, and the task has
+// no checkpoints. Each spout of such a run has its own slot. They must not create any when one of them is refused.
+func (c *Claim) CheckJob(ctx context.Context, conn *pgconn.PgConn, task *gstorm.TaskContext, prefix string) error {
+	if task.Commits || task.Config[gstorm.SlotTakeover] != nil {
+		return nil
+	}
+	names, err := query(ctx, conn, `SELECT slot_name FROM pg_replication_slots WHERE starts_with(slot_name, $1) AND database = current_database()
+		AND NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = $2) ORDER BY 1`, prefix, c.slot)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		other := &Claim{slot: string(name[0])}
+		s, err := readStatus(ctx, conn, other.slot)
+		if err != nil {
+			return err
+		}
+		if belongsToState := s.owner.Job == task.Topology && s.owner.State != "" && !s.owner.Pending; belongsToState {
+			return other.refusal(s)
+		}
+	}
+	return nil
+}
+
 // identify sets who claims which slot, at the first connection.
 func (c *Claim) identify(task *gstorm.TaskContext, slot string) {
 	if c.slot != "" {
