@@ -113,7 +113,26 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	if extent.HasExpired = holes < len(gone) || len(removed) > 0; hole != nil {
 		extent.Hole, extent.HoleWritten = hole.loss(), time.Unix(0, hole.written()).UnixMilli()
 	}
+	if extent.GoneUntil == 0 && hole == nil {
+		extent.GoneWritten = lastWritten(gone, left)
+	}
 	return extent, nil
+}
+
+// copyTime is how long after another a file may be written by the same copy of a directory.
+const copyTime = 10 * time.Minute
+
+// lastWritten returns history.Extent.GoneWritten.
+func lastWritten(gone, left []*pastFile) int64 {
+	var last int64
+	for _, p := range gone {
+		last = max(last, p.written())
+	}
+	isOfSameCopy := func(p *pastFile) bool { return p.written() < last+copyTime.Nanoseconds() }
+	if slices.ContainsFunc(left, isOfSameCopy) {
+		return 0
+	}
+	return time.Unix(0, last).UnixMilli()
 }
 
 // latestHole returns the newest file that is gone although an older one is left, by its name and time or by its event times, and how many

@@ -129,6 +129,9 @@ func (r *rebuilding) isOutput(id string) bool {
 func (r *rebuilding) named(name string) (ids []string, err error) {
 	p := r.version
 	c := cmp.Or(p.Component(name+".sink"), p.Component(name+gstorm.WriterSuffix), p.Component(name), p.Component(name+".sql"), p.Component(r.ids[name]))
+	if sink := p.SinkOfTable(name); sink != nil && (c == nil || c.Kind == gstorm.SpoutKind) {
+		c = sink
+	}
 	namesFlow := c != nil && isFlowQuery(c) // steps inside other flows are views, whose generated names may equal its id
 	for _, reader := range p.Components {
 		if !namesFlow && slices.Contains(r.traitsOf(reader.ID).Views, strings.ToLower(plan.ShortName(name))) {
@@ -143,6 +146,9 @@ func (r *rebuilding) named(name string) (ids []string, err error) {
 		for _, other := range p.Components {
 			if other.Kind == gstorm.BoltKind {
 				known = append(known, plan.ShortName(other.ID))
+			}
+			if p.SinkOfTable(other.TableName()) != nil {
+				known = append(known, other.TableName())
 			}
 		}
 		return nil, fmt.Errorf("there is no query, bolt, sink or view %s%s", name, choices(name, known))
@@ -314,7 +320,9 @@ func (r *rebuilding) warnOfSharedCode() {
 
 // warnOfSiblings names the outputs that are only rebuilt because they share the last step before a requested one.
 func (r *rebuilding) warnOfSiblings() {
-	isRequested := func(id string) bool { return slices.Contains(r.spec.Names, plan.ShortName(id)) }
+	isRequested := func(id string) bool {
+		return slices.Contains(r.spec.Names, plan.ShortName(id)) || slices.Contains(r.spec.Names, r.part(id).of.TableName())
+	}
 	for _, own := range r.outputs() {
 		if !isRequested(own.To) || r.part(own.From).stateful() {
 			continue

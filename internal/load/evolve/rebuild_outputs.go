@@ -126,7 +126,11 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 // isComputedByCode reports whether a field of a component is first emitted by the user's code.
 func (r *rebuilding) isComputedByCode(id, field string) bool {
 	emits := func(id string) bool { return r.part(id).of.Outputs[gstorm.DefaultStream].Fields.Contains(field) }
-	isEmittingCode := func(id string) bool { return !r.part(id).Builtin && emits(id) }
+	isEmittingCode := func(id string) bool {
+		n := r.part(id)
+		isStepOfTable := n.of.IsSQLFunction() && isFlowQuery(r.part(n.of.Inputs[0].From).of) // its tuples do not name its fields
+		return !n.Builtin && (emits(id) || isStepOfTable)
+	}
 	return slices.ContainsFunc(r.upstream(id), isEmittingCode) && !slices.ContainsFunc(sourcesOf(r.version, id), emits)
 }
 

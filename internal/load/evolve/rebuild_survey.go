@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/history"
@@ -87,6 +88,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
 			missing.noteHole(spout, extent)
+			missing.written = max(missing.written, extent.GoneWritten)
 		}
 		missing.present = max(missing.present, extent.Latest)
 		if n := find(p.described.Parts, spout); n != nil && n.Lacks != "" {
@@ -152,6 +154,7 @@ type gaps struct {
 	until     int64 // see history.Extent.GoneUntil
 	hasEdits  bool  // see history.Extent.IsEdited
 	isUndated bool  // until does not cover all of them
+	written   int64 // see history.Extent.GoneWritten
 	present   int64 // the time that the input has reached, or else that of the checkpoint
 
 	hole        string // advice about history.Extent.Hole; "": there is none
@@ -185,9 +188,10 @@ func (g gaps) end() int64 {
 
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
 func (p *Plan) guardAgainst(missing gaps) {
-	p.rebuild.Lossy = true
+	p.rebuild.Lossy, p.hasGaps, p.hasEditedFile = true, true, missing.hasEdits
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
+	precedesWrite := false // a range begins before the last file that is gone was written
 	for _, r := range p.results {
 		var exit *plan.Exit
 		if i := slices.IndexFunc(p.rebuild.Exits, func(e plan.Exit) bool { return e.To == r.output && e.Upserts }); i >= 0 {
@@ -199,6 +203,9 @@ func (p *Plan) guardAgainst(missing gaps) {
 			cause += describeOverlap(r.output, exit.Range, missing)
 			canLimit = canLimit && missing.until >= exit.Range.Begun
 			p.beginAtSince(exit) // a closed one stays whole
+		}
+		if isLimited && missing.written > 0 && !exit.Range.IsWholeAfter(missing.written) {
+			isLimited, precedesWrite = false, true
 		}
 		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
 		if exit != nil {
@@ -221,11 +228,14 @@ func (p *Plan) guardAgainst(missing gaps) {
 		return
 	case missing.hasEdits:
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
+	case precedesWrite && canLimit:
+		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
+			time.UnixMilli(missing.written).UTC().Format(time.RFC3339), p.firstSince(missing.written+timerange.MostEast.Milliseconds()))
 	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
 	case canLimit && missing.until > 0 && p.lacksOpenRows(missing):
 		advice = ". No --since avoids that, because rows that are still open have lost input: restore it, or leave their table out of the rebuild"
 	case canLimit && missing.until > 0:
-		advice = ". --since " + p.firstSince(missing) + ", or a later time, leaves the rows before it as they are"
+		advice = ". --since " + p.firstSince(missing.until) + ", or a later time, leaves the rows before it as they are"
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	}
@@ -259,11 +269,11 @@ func describeOverlap(output string, r *timerange.Range, missing gaps) string {
 	return overlap + fmt.Sprintf(". If the history has all of it, write --since %s; otherwise restore it, or leave %s out", begun, plan.ShortName(output))
 }
 
-// firstSince returns the earliest --since whose rows have no input from the gaps. All results have a time.
-func (p *Plan) firstSince(missing gaps) (since string) {
+// firstSince returns the earliest --since whose rows have no input up to a time. All results have a time.
+func (p *Plan) firstSince(goneUntil int64) (since string) {
 	latest := int64(timerange.Beginning)
 	for _, r := range p.results {
-		first := r.time.FirstAfter(missing.until).Value
+		first := r.time.FirstAfter(goneUntil).Value
 		if at, _ := timerange.TimeOf(first); at > latest { // it is a time
 			latest, since = at, first
 		}
@@ -273,7 +283,7 @@ func (p *Plan) firstSince(missing gaps) (since string) {
 
 // lacksOpenRows reports whether the gaps reach into a period that still gets input. All results have a time.
 func (p *Plan) lacksOpenRows(missing gaps) bool {
-	first, _ := timerange.TimeOf(p.firstSince(missing)) // it is a time
+	first, _ := timerange.TimeOf(p.firstSince(missing.until)) // it is a time
 	return first > missing.present
 }
 
@@ -286,7 +296,7 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 	find(p.described.Parts, exit.To).Floor = floor
 	if floor.Refuses(missing.present) {
 		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has rows that are still open and before the range. Only their present state has all their input, "+
-			"so the rebuild would leave them unfinished, and make dead letters of their next results. Restore the input, leave it out of the rebuild, or wait until they have closed", plan.ShortName(exit.To))})
+			"so the rebuild would leave them unfinished, and make dead letters of their next results. Restore the input, leave it out of the rebuild, or wait until they have closed", plan.ShortName(exit.To)) + p.siblingAdvice()})
 	} else if ofMonths := (timerange.Floor{Column: floor.Monthly(), From: floor.From}); r.hasOwnPeriod && ofMonths.Refuses(missing.present) {
 		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("your code computes the %s of %s, and the history lacks a part of the present month. That does no harm to rows of days. "+
 			"The row of a week or month that is still open would stay unfinished: then restore the input, or leave it out of the rebuild", floor.Field, plan.ShortName(exit.To))})
@@ -295,12 +305,16 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 		"if such rows can come, restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
 }
 
+// siblingAdvice returns the sentences of warnOfSiblings for the end of a refusal, because a refused plan shows no warnings.
+func (p *Plan) siblingAdvice() string {
+	return strings.Join(append([]string{""}, p.siblings...), ". ")
+}
+
 func (p *Plan) doubtTotals() {
-	siblings := strings.Join(append([]string{""}, p.siblings...), ". ") // a refused plan shows no warnings
 	for _, r := range p.results {
 		if r.isTotal {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can. "+
-				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + siblings})
+				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.siblingAdvice()})
 		} else if r.allTimeStep != "" {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new. "+
 				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})
@@ -376,6 +390,12 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 
 // Snapshots returns the spouts of the rebuild that give their current rows, and not those of the checkpoint. It follows Survey.
 func (p *Plan) Snapshots() []string { return p.snapshots }
+
+// HasGaps reports whether a part of the rebuild's history is gone. It follows Survey.
+func (p *Plan) HasGaps() bool { return p.hasGaps }
+
+// HasEditedFile reports whether one of those gaps is a file that is there in another version, which a replay leaves out. It follows Survey.
+func (p *Plan) HasEditedFile() bool { return p.hasEditedFile }
 
 // UndatedGaps returns what is gone of the history, if only --since says that it is before the range; otherwise "". It follows Survey.
 func (p *Plan) UndatedGaps() string { return p.undatedGaps }
@@ -465,6 +485,8 @@ type rebuildPlan struct {
 	snapshots     []string // see Snapshots
 	siblings      []string // see warnOfSiblings
 	undatedGaps   string   // see UndatedGaps
+	hasGaps       bool     // see HasGaps
+	hasEditedFile bool     // see HasEditedFile
 	comparesParts bool     // the user of Recompute has accepted gaps
 	isUnsurveyed  bool     // a source has not answered
 

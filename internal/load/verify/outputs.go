@@ -25,7 +25,12 @@ func (v *verification) chooseOutputs() (err error) {
 			continue
 		}
 		output := &Output{Name: plan.ShortName(strings.TrimSuffix(c.ID, gstorm.WriterSuffix)), id: c.ID}
-		if known = append(known, output.Name); v.Names != nil && !slices.Contains(v.Names, output.Name) {
+		names := []string{output.Name}
+		if table := c.TableName(); table != "" && table != output.Name {
+			names, output.table = append(names, table), table
+		}
+		isChosen := v.Names == nil || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(v.Names, name) })
+		if known = append(known, names...); !isChosen {
 			continue
 		}
 		if output.NotCompared = v.obstacleOf(c, output); output.NotCompared == "" {
@@ -96,6 +101,9 @@ func (v *verification) sharesTable(sink *plan.Component) bool {
 // judge returns the first doubt about an output that is not accepted.
 func (v *verification) judge(p *evolve.Plan, output *Output) string {
 	for _, d := range p.Doubts() {
+		if d.Reason == consent.Gaps && p.HasEditedFile() && !v.accepts(d.Reason) {
+			return d.Text + ". That is a flag of gstorm run, whose next start names the whole repair: verify afterwards"
+		}
 		if onlyGrowsUsually := d.Reason == consent.Lookups; !onlyGrowsUsually && !v.accepts(d.Reason) {
 			return fmt.Sprintf("%s. %s compares it all the same", d.Text, d.Reason.Flag())
 		}

@@ -153,7 +153,7 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		isEqual := output.Tables != nil && !output.Differs()
 		switch {
 		case !isEqual || !v.hasOpenWindows(output.id) || !slices.ContainsFunc(v.plan.Calls(), isShared):
-		case seemEditedByHand(differing) && (v.plan.Rebuild().Lossy || v.plan.ReachesBeforeRange(output.id)): // its state may have what the rebuild would not give
+		case seemEditedByHand(differing) && (v.plan.HasGaps() || v.plan.ReachesBeforeRange(output.id)): // its state may have what the rebuild would not give
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are, because at most one row has other values. If you have edited the code that leads to this table, add --rebuild %s yourself", output.Name))
 		default:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))

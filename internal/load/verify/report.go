@@ -43,6 +43,7 @@ type Output struct {
 	Notes       []string `json:"notes,omitempty"`
 
 	id           string
+	table        string   // see plan.Component.TableName; "" if Name tells it
 	caveats      []string // the notes if it differs
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool
@@ -70,7 +71,7 @@ func (r *Report) Lines() (lines []string) {
 	var equal, differing, skipped int
 	for _, o := range r.Outputs {
 		if o.NotCompared != "" {
-			lines = append(lines, fmt.Sprintf("%s: not compared: %s", o.Name, o.NotCompared))
+			lines = append(lines, fmt.Sprintf("%s: not compared: %s", o.label(), o.NotCompared))
 		}
 		if o.NotCompared != "" && o.IsTable {
 			skipped++
@@ -96,6 +97,14 @@ func (r *Report) Lines() (lines []string) {
 		return append(lines, "the job has no table that verify can compare")
 	}
 	return append(lines, fmt.Sprintf("tables at checkpoint %d: %d equal, %d different, %d not compared", r.Checkpoint, equal, differing, skipped))
+}
+
+// label returns the name of an output, and its table if that name is only the connector's.
+func (o *Output) label() string {
+	if sinkID.MatchString(o.Name) && o.table != "" {
+		return o.Name + ", table " + o.table
+	}
+	return o.Name
 }
 
 func (o *Output) describe(t rowdiff.Table) (lines []string) {

@@ -10,7 +10,6 @@ package verify
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -241,7 +240,7 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	} else {
 		output.Tables, err = result.Sink.(history.Comparer).Compare(ctx, result, v.capturedBefore(id), v.writtenTo(ctx, output))
 		if err == nil {
-			output.isRestored, err = v.isRestored(ctx, id, result)
+			err = v.checkRecords(ctx, output, result)
 		}
 	}
 	if err != nil {
@@ -263,20 +262,6 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 		}
 		output.Notes = append(output.Notes, note)
 	}
-}
-
-// isRestored reports whether the target of a sink lacks batches that the checkpoint knows as written.
-func (v *verification) isRestored(ctx context.Context, id string, result history.Result) (bool, error) {
-	for at, recorded := range v.writes.recorded {
-		var writer [1]string
-		if at.sink != id || json.Unmarshal([]byte(at.key), &writer) != nil {
-			continue
-		}
-		if last, err := result.Sink.(history.Comparer).LastBatch(ctx, result, writer[0]); last < recorded || err != nil {
-			return err == nil, err
-		}
-	}
-	return false, nil
 }
 
 // isMostlyChanged reports whether so few rows of a table were compared that their equality says little.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/service/bucket"
+	"github.com/gstorm/gstorm/internal/value/record"
 	"github.com/gstorm/gstorm/internal/value/trait"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
@@ -36,7 +37,7 @@ type writes struct {
 	follower *disk.Follower
 	stop     chan struct{}
 	polling  sync.WaitGroup
-	recorded map[outbox]uint64 // state.Waiting.Recorded of the first checkpoint; it does not change once that is read
+	records  map[outbox]record.Range // the numbers that the targets may have at the first checkpoint; it does not change once that is read
 
 	mu       sync.Mutex                            // guards all below
 	first    uint64                                // the number of the checkpoint
@@ -60,7 +61,7 @@ type backlog struct {
 
 // newWrites is called before the checkpoint is read.
 func newWrites(dir, scratch string) (_ *writes, err error) {
-	w := &writes{stop: make(chan struct{}), recorded: map[outbox]uint64{}, pending: map[outbox]*backlog{}, values: map[string]map[string]json.RawMessage{}}
+	w := &writes{stop: make(chan struct{}), records: map[outbox]record.Range{}, pending: map[outbox]*backlog{}, values: map[string]map[string]json.RawMessage{}}
 	if w.earlier.file, err = os.CreateTemp(scratch, "earlier"); err != nil {
 		return nil, err
 	}
@@ -120,6 +121,14 @@ func (w *writes) poll() {
 	})
 }
 
+// hasLaterCheckpoint reports whether the job has taken a checkpoint since the first one. It does so before it writes a batch.
+func (w *writes) hasLaterCheckpoint() bool {
+	w.poll()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return !w.latestAt.IsZero()
+}
+
 // isBehind reports whether a sink has tuples of the first checkpoint that are not known to be written.
 func (w *writes) isBehind(sink string) bool {
 	w.mu.Lock()
@@ -161,8 +170,8 @@ func (w *writes) addStored(c *state.Change) error {
 	if json.Unmarshal(c.Value, &waiting) == nil && waiting.Tuples > 0 {
 		w.pending[at] = &backlog{next: waiting.Next}
 	}
-	if waiting.Recorded > 0 {
-		w.recorded[at] = waiting.Recorded
+	if waiting.Next > 0 && !waiting.Open {
+		w.records[at] = record.Range{Least: waiting.Recorded, Most: waiting.Next - 1}
 	}
 	return w.later.add(c)
 }

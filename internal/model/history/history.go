@@ -29,6 +29,9 @@ type Extent struct {
 	IsEdited bool
 	// GoneUntil is the latest time that the other parts can have, in milliseconds since 1970; 0: it is not known.
 	GoneUntil int64
+	// GoneWritten is when the last of the oldest files that are gone was written, in the same unit, if GoneUntil is not known.
+	// It is 0 too if the files that are left were written at about that time, as after a copy of all.
+	GoneWritten int64
 	// Latest is the latest event time of what is left, in the same unit; 0: it is not known.
 	Latest int64
 	// Hole is a clause about the latest of these parts that is newer than one which is left, so that retention has not removed it; "": there is none.

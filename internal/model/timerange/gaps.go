@@ -10,8 +10,8 @@ import (
 
 // This file decides about a history whose source knows until when it is gone, and about the rows before a range.
 
-// mostEast is the largest offset of a zone from UTC.
-const mostEast = 14 * time.Hour
+// MostEast is the largest offset of a zone from UTC.
+const MostEast = 14 * time.Hour
 
 // firstSafe returns the time from which no period has input up to goneUntil. Only a window is sure to have an instant as its time: a date
 // or a truncated time can be that of a zone in which the period begins earlier.
@@ -19,7 +19,7 @@ func (c Column) firstSafe(goneUntil int64) int64 {
 	if isOfWindow := !c.IsDate && (c.IsEnd || c.Field == "window_start"); isOfWindow {
 		return goneUntil + 1
 	}
-	return goneUntil + 1 + mostEast.Milliseconds()
+	return goneUntil + 1 + MostEast.Milliseconds()
 }
 
 // IsWholeAfter reports whether no row of the range can have input up to a time.

@@ -1,0 +1,35 @@
+package verify
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+
+	"github.com/gstorm/gstorm/internal/model/history"
+)
+
+// This file compares the records that a target has of its sink with the checkpoint, because a job does not start if they disagree.
+
+// errOlderState is why a table is not compared if it has results of input that the checkpoint has not read.
+var errOlderState = errors.New("its database has batches that are later than the checkpoint, so the state is an older copy, or another run writes it. " +
+	"Put back the newest state; or run the job, which says how to continue from this one, and verify afterwards")
+
+// checkRecords sets Output.isRestored. The error can be errOlderState.
+func (v *verification) checkRecords(ctx context.Context, o *Output, result history.Result) error {
+	for at, allowed := range v.writes.records {
+		var writer [1]string
+		if at.sink != o.id || json.Unmarshal([]byte(at.key), &writer) != nil {
+			continue
+		}
+		last, err := result.Sink.(history.Comparer).LastBatch(ctx, result, writer[0])
+		switch {
+		case err != nil:
+			return err
+		case last < allowed.Least:
+			o.isRestored = true
+		case last > allowed.Most && !v.writes.hasLaterCheckpoint():
+			return errOlderState
+		}
+	}
+	return nil
+}
