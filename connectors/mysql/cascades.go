@@ -168,8 +168,9 @@ func (c *changes) definesCascades(t *table, links cascade.Links) bool {
 	})
 }
 
-// defineCascades adds to the definition of a table what a sink needs to repeat cascades.
+// defineCascades adds to the definition of a table what a sink needs to repeat cascades. t may be a copy of one of c.tables.
 func (c *changes) defineCascades(t *table, links cascade.Links, definition *tableschema.Table) {
+	t = c.table(t.tableName)
 	for _, link := range links {
 		if !c.repeats(link) {
 			continue

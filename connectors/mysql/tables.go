@@ -214,5 +214,8 @@ func (c *changes) gap(t *table, at position, why string) error {
 		capture.LogSkipped(c.task, cause)
 		return nil
 	}
+	if t == nil {
+		cause += ". That also concerns the tables of the job's other spouts for this server"
+	}
 	return capture.Stop(c.task, cause, names...)
 }

@@ -2,6 +2,7 @@ package copies
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -19,6 +20,7 @@ func newApplication(l *life) *application {
 	a.fill()
 	l.exec(l.source, "ALTER TABLE payers ADD balance BIGINT DEFAULT 0")
 	l.exec(l.source, "INSERT INTO payers SELECT seq + 100, CONCAT('payer', seq), 'Kyiv', %d FROM "+l.dialect("generate_series(1, %d) seq", "seq_1_to_%d"), firstBalance, payers)
+	l.exec(l.source, "CREATE TABLE receipts (id BIGINT PRIMARY KEY, bill_id BIGINT, FOREIGN KEY (bill_id) REFERENCES bills (id) ON DELETE CASCADE)")
 	l.exec(l.target, "CREATE TABLE branches (id BIGINT PRIMARY KEY, balance BIGINT)")
 	return a
 }
@@ -27,7 +29,7 @@ func (a *application) capturedTables() []*table {
 	if a == nil {
 		return nil
 	}
-	return []*table{{name: "payers"}, {name: "bills"}}
+	return []*table{{name: "payers"}, {name: "bills"}, {name: "receipts"}}
 }
 
 // script returns the statements that keep the sums of the balances.
@@ -65,6 +67,14 @@ func (a *application) advance() {
 			a.migrated++
 		}
 	}
+	a.cascade()
+}
+
+// cascade adds a bill with a receipt, and deletes the last such bill, whose receipt MySQL removes without a change in its binlog.
+func (a *application) cascade() {
+	a.exec(a.source, "DELETE FROM bills WHERE id IN (SELECT bill_id FROM receipts)")
+	a.order()
+	a.exec(a.source, "INSERT INTO receipts VALUES (%d, %[1]d)", a.orders)
 }
 
 func (a *application) differences() string {
@@ -74,6 +84,10 @@ func (a *application) differences() string {
 	const weighted = "SELECT COALESCE(SUM(balance * MOD(id, 7)), 0) FROM %s"
 	if want, got := a.query(a.source, weighted, "payers")[0], a.query(a.target, weighted, "branches")[0]; got != want {
 		return fmt.Sprintf("the branches weigh %s, want %s", got, want)
+	}
+	const receipts = "SELECT id FROM receipts ORDER BY id"
+	if got, err := a.target.query(receipts); !slices.Equal(got, a.query(a.source, receipts)) {
+		return fmt.Sprintf("the copy has the receipts %v (%v)", got, err)
 	}
 	return a.difference()
 }

@@ -53,6 +53,8 @@ func TestCascadesThatTheBinlogLacks(t *testing.T) {
 			s.run(s.source, `BEGIN; INSERT INTO comments VALUES (20, x'ff01', NULL, 0); DELETE FROM users WHERE id <= 2; INSERT INTO users VALUES (1, 'again');
 				INSERT INTO posts VALUES (x'ff01', 1, NULL); COMMIT`)
 			s.untilEqual(forumRows...)
+			s.run(s.source, "ALTER TABLE users ADD nickname TEXT; ALTER TABLE posts ADD title TEXT; UPDATE users SET nickname = 'x'; DELETE FROM users WHERE id = 6")
+			s.untilEqual(forumRows...)
 			s.copy.kill()
 			s.run(s.source, "DELETE FROM users WHERE id = 3; SET foreign_key_checks = 0; DELETE FROM users WHERE id = 4; SET foreign_key_checks = 1")
 			s.copy.start(false)

@@ -293,6 +293,28 @@ func TestAQueryEmitsEachCommittedStateAndNoOther(t *testing.T) {
 	})
 }
 
+func TestTransactionsStayWholeInTheRunOfARebuild(t *testing.T) {
+	eachBank(t, func(t *testing.T, b *bank) {
+		const sum = "SELECT COALESCE(SUM(balance), 0) FROM vaults"
+		b.openAccounts(accounts)
+		j := b.job("totals.sql", b.capturedAccounts()+fmt.Sprintf(`
+			CREATE TABLE vaults (id BIGINT PRIMARY KEY, balance BIGINT) WITH ('connector' = '%s', 'url' = '%s', 'table' = 'vaults');
+			INSERT INTO vaults SELECT branch AS id, SUM(balance) AS balance FROM accounts GROUP BY branch`, b.kind, b.target.url))
+		b.await(b.reader(), sum, fmt.Sprint(accounts*firstBalance))
+		must(t, j.cmd.Process.Signal(syscall.SIGTERM))
+		<-j.ended
+		j.flags = []string{"--rebuild", "vaults"}
+		j.start(false)
+		harness.WaitFor(t, func() bool { return strings.Contains(j.log(), "the rebuild is complete") })
+		b.watch(b.reader(), sum, accounts*firstBalance)
+		for range 300 {
+			b.transfer()
+		}
+		b.commitLarge()
+		b.await(b.reader(), "SELECT COALESCE(SUM(balance * id), 0) FROM vaults", b.query(b.source, "SELECT SUM(balance * branch) FROM accounts")[0])
+	})
+}
+
 func TestATransactionBeyondTheLimitIsCopiedAndLogged(t *testing.T) {
 	eachBank(t, func(t *testing.T, b *bank) {
 		b.query(b.source, "INSERT INTO vaults VALUES (1, 0)")

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/host/route"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/transaction"
 	"github.com/gstorm/gstorm/internal/spill"
 )
 
@@ -57,6 +58,7 @@ func (r *relay) init(rebuild *Rebuild, t *task.Task, edge plan.Edge, p policy) f
 	r.source = t.Out.Stream(edge.Stream).Source()
 	r.decodes = t.Env.Plan.Component(edge.To).Implementation.Type == gstorm.NativeImplementation
 	t.InFlight, t.AnswersAtOnce = intake.NewInFlight(0, nil), true
+	t.Out.KeepWhole(nil)
 	t.AwaitsOpen()
 	t.UseCursor(&r.cursor)
 	t.SpillKept(p)
@@ -114,6 +116,7 @@ func (r *relay) step(p policy) (more bool, err error) {
 			return false, nil
 		}
 		more, err = p.release()
+		r.Out.SetPhase(transaction.Single)
 		if err != nil || more && r.credit < 0 { // it must send faster than it stores
 			return more, err
 		}
@@ -130,6 +133,7 @@ func (r *relay) step(p policy) (more bool, err error) {
 		if err := r.handlePart(p); err != nil {
 			return false, err
 		}
+		r.Out.SetPhase(batch.Phase(r.cursor.Part))
 	}
 	r.Inputs.PublishExecuted()
 	batch.Recycle()

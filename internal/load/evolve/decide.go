@@ -325,7 +325,7 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 			warning += ", and " + rebuildChoice(n.ID) + " computes it again"
 		}
 		d.Warnings = append(d.Warnings, warning)
-	case o.Kind == spoutKind && o.Target != n.Target && !o.assumed:
+	case o.Kind == spoutKind && o.Target != n.Target && !o.assumed && n.of.CapturedTables() == nil: // change capture checks its server and tables
 		d.Warnings = append(d.Warnings, fmt.Sprintf("spout %s had the source %s and has %s now: what it has no offsets for is read as new input", n.ID, secrets.URL(o.Target), secrets.URL(n.Target)))
 	case o.Upstream != n.Upstream:
 		row.Details += ", after other steps than before"

@@ -16,7 +16,14 @@ func (p *Plan) TakesTransactions(c *Component) bool {
 }
 
 // PassesTransactions reports whether a component sends whole transactions to one of its consumers. from may be nil.
+// The buffers and gates of a rebuild stay until the run ends, so they pass on what their edge does.
 func (p *Plan) PassesTransactions(from, to *Component) bool {
+	if from != nil && from.forwardsLiveTuples() {
+		from = from.Visible()
+	}
+	if to.forwardsLiveTuples() {
+		to = p.Component(to.Consumers[to.Inputs[0].StreamID()][0].Component)
+	}
 	isQuery := to.IsStatefulQuery() && !to.Lockstep()
 	switch {
 	case from == nil, !isQuery && !to.writesAtomically():
@@ -29,9 +36,15 @@ func (p *Plan) PassesTransactions(from, to *Component) bool {
 	return false
 }
 
+func (c *Component) forwardsLiveTuples() bool {
+	return c.Hidden != nil && (c.Hidden.Role == Buffer || c.Hidden.Role == Gate)
+}
+
 // FeedsOnlyAtomicSinks reports whether all consumers of a component apply its changes to a table by key, a batch in one transaction.
 // For a stage of a query that calls a function, it looks at the consumers of the last stage.
 func (p *Plan) FeedsOnlyAtomicSinks(c *Component) bool {
+	p = p.Visible()
+	c = p.Component(c.Visible().ID)
 	return !slices.ContainsFunc(c.Consumers[gstorm.DefaultStream], func(consumer Consumer) bool {
 		to := p.Component(consumer.Component)
 		if to.IsSQLFunction() || c.IsSQLFunction() {
@@ -44,6 +57,8 @@ func (p *Plan) FeedsOnlyAtomicSinks(c *Component) bool {
 
 // ShowsEachCommit reports whether a spout passes transactions to a query whose single changes somebody sees.
 func (p *Plan) ShowsEachCommit(spout *Component) bool {
+	p = p.Visible()
+	spout = p.Component(spout.Visible().ID)
 	return slices.ContainsFunc(spout.Consumers[gstorm.DefaultStream], func(consumer Consumer) bool {
 		to := p.Component(consumer.Component)
 		nets, _, _ := to.Config.Bool(gstorm.NetChanges) // it was validated
