@@ -126,6 +126,20 @@ func (types columnTypes) after(earlier columnTypes) columnTypes {
 	return types
 }
 
+// resemble reports whether some earlier types can be those of the table that has now: it has only gained or only lost columns since.
+func (types columnTypes) resemble(now columnTypes) bool {
+	had, common := 0, 0
+	for name, declared := range types {
+		if declared == dropped {
+			continue
+		}
+		if had++; now[name] != "" {
+			common++
+		}
+	}
+	return common > 0 && (common == had || common == len(now))
+}
+
 // alter notes the new types of a table, and reports values that have changed without a change of their rows.
 func (c *changes) alter(ctx context.Context, t *table, at offset, e effect, strict bool) error {
 	if capture.HasCatalogTypes(c.values) {

@@ -51,18 +51,25 @@ func (c *changes) readsBacklog() bool {
 	return c.sent.Source != nil && len(c.sent.Source.Reloads) > 0 && c.sent.Source.Reloads.ReadsAllBacklogs(c.tableNames())
 }
 
-// renamedTables returns the tables that are new to the spout, if one that it has read before is gone. A copy may have their rows.
-func (c *changes) renamedTables(ctx context.Context, scope capture.Scope) ([]*table, error) {
-	added := slices.DeleteFunc(slices.Clone(c.tables), func(t *table) bool { return slices.Contains(scope.Tables, c.listed[t]) || !c.repairsTable(t) })
-	for _, former := range scope.Tables {
+// renamedTables returns the tables that are new to the spout, and have the columns of one that it has read before and that is gone.
+// A copy may have their rows.
+func (c *changes) renamedTables(ctx context.Context, source sourceState) (renamed []*table, _ error) {
+	for _, former := range source.Scope.Tables {
 		if slices.Contains(c.values.Texts("tables"), former) {
 			continue
 		}
-		if gone, err := c.nameIfGone(ctx, former); gone.name != "" || err != nil {
-			return added, err
+		gone, err := c.nameIfGone(ctx, former)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range c.tables {
+			isNew := source.Columns[t.String()] == nil
+			if isNew && c.repairsTable(t) && source.Columns[gone.String()].resemble(typesOf(t)) {
+				renamed = append(renamed, t)
+			}
 		}
 	}
-	return nil, nil
+	return renamed, nil
 }
 
 // nameIfGone returns the table that the option tables had under a name, if that no longer exists; otherwise the zero value.

@@ -109,7 +109,7 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	if isSuccessor {
 		named = c.tables
 	}
-	renamed, err := c.renamedTables(ctx, source.Scope)
+	renamed, err := c.renamedTables(ctx, source)
 	if err != nil {
 		return err
 	}

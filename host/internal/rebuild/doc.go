@@ -13,7 +13,7 @@
 //     of each key, or drop results that the former version has written.
 //  2. When all is settled (barrier.go), gates delete the obsolete rows of their sinks and send what they have kept.
 //  3. Buffers send their tuples.
-//  4. Relays only forward. The next start leaves them out.
+//  4. Relays only forward, and keep captured transactions whole. The next start leaves them out.
 //
 // These invariants give exactly-once results:
 //

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/gstorm/gstorm/internal/model/history"
 )
@@ -32,4 +34,19 @@ func (v *verification) checkRecords(ctx context.Context, o *Output, result histo
 		}
 	}
 	return nil
+}
+
+// noteRestoredNeighbours names the tables that were not compared and share the database of a restored one. They keep the repair from starting.
+func (v *verification) noteRestoredNeighbours() {
+	database := func(o *Output) string {
+		options := v.version.Component(o.id).Implementation.Options
+		return fmt.Sprintln(options["url"], options["path"])
+	}
+	for _, o := range v.report.Outputs {
+		isRestoredNeighbour := func(other *Output) bool { return other.isRestored && database(other) == database(o) }
+		if o.NotCompared != "" && slices.ContainsFunc(v.report.Outputs, isRestoredNeighbour) {
+			o.Notes = append(o.Notes, "its database was restored, so the repair does not start if this table has lost a batch too. "+
+				"Then give its sink another name and another table: a query writes its stored result there in full")
+		}
+	}
 }

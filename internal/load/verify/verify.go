@@ -113,6 +113,7 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 		}
 		if err == nil {
 			v.noteTotalsOfCode()
+			v.noteRestoredNeighbours()
 			v.report.IsRunning = disk.IsInUse(dir)
 			v.planRepair()
 		}
