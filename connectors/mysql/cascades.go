@@ -246,13 +246,13 @@ func (c *changes) hasAllRows(t *table) bool {
 	return !isBeingRead || c.sent.Source.Reloads.Refreshes(t.String())
 }
 
-// repairsTable reports whether a table can get a repair.
+// repairsTable reports whether a table can get a repair. A cascade is no loss, so --accept-loss does not prevent that.
 func (c *changes) repairsTable(t *table) bool {
-	return capture.PolicyOf(c.task, c.values).Automatic && c.maySweep(t)
+	return c.snapshots() && c.maySweep(t)
 }
 
 func (c *changes) repairAdvice() string {
-	if policy := capture.PolicyOf(c.task, c.values); policy.Automatic && !policy.Sweeps {
+	if policy := capture.PolicyOf(c.task, c.values); policy.Refreshes && c.snapshots() && !policy.Sweeps {
 		return "run the job with --state, and the spout loads the table again after such changes"
 	}
 	return "change them by statements or triggers, or read them with a spout that has start: first and only feeds tables and copies"

@@ -286,6 +286,17 @@ func testPurged(t *testing.T, s *server) {
 		r.Want("next")
 	})
 	p := connectortest.Positions{}
+	if s.mariaDB { // its GTIDs show that the purged file has no unread transaction
+		idle := connectortest.Positions{}
+		r := s.begin(t, idle, options...)
+		r.Connected()
+		r.End()
+		s.purge(t)
+		send("first in its file")
+		r = s.begin(t, idle, options...)
+		r.Want("first in its file")
+		r.End()
+	}
 	s.started(t, p, "purged")
 	reset := "RESET BINARY LOGS AND GTIDS"
 	if s.mariaDB {

@@ -103,6 +103,9 @@ func (c *changes) checkOffset(ctx context.Context) error {
 	case c.sent.Server != c.server:
 		return c.failOver(ctx, files)
 	case i < 0 && c.sent.compare(oldest) < 0:
+		if isNext, err := c.continuesAt(ctx, oldest); isNext || err != nil {
+			return err
+		}
 		return c.skipTo(oldest, fmt.Sprintf("it was purged, and the oldest file is %s (%s)", oldest.File, retentionAdvice))
 	case size < uint64(c.sent.At):
 		return c.skipToNewer(ctx, files, "the binlog ends before the offset, so it was reset, the server was restored from a backup, or it has crashed without sync_binlog = 1")
@@ -112,6 +115,24 @@ func (c *changes) checkOffset(ctx context.Context) error {
 		return err
 	}
 	return c.skipToNewer(ctx, files, "the file is not the one that the spout has read, so the binlog was reset, or the server was restored from a backup")
+}
+
+// continuesAt moves the offset to the start of a file, if their GTIDs show that no transaction lies between them. It reports whether it has.
+func (c *changes) continuesAt(ctx context.Context, start position) (bool, error) {
+	read := c.sent.History
+	if read == nil || read.Partial || c.sent.Number != 0 {
+		return false, nil
+	}
+	_, before, err := c.historyAt(ctx, start)
+	if err != nil || before.Partial {
+		return false, err
+	}
+	isSame := len(before.GTIDs.Missing(read.GTIDs.Spans()))+len(read.GTIDs.Missing(before.GTIDs.Spans())) == 0
+	if !isSame || read.GTIDs.Spans() == nil { // without any, the server may not have GTIDs
+		return false, nil
+	}
+	c.restartAt(start, true)
+	return true, nil
 }
 
 // sameHistory reports whether the offset's file is the one that was read, and still has the last transaction.

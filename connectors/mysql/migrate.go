@@ -26,6 +26,10 @@ func (c *changes) announce(t *table, at offset, altered []columnChange) {
 	}
 	types := at.Source.Columns[t.String()]
 	definition := tableschema.Table{Dialect: tableschema.MySQL, Key: t.unique[primary]}
+	if c.snapshots() {
+		definition.Listed = c.listed[c.table(t.tableName)]
+		definition.Continues = slices.ContainsFunc(at.Snapshot, func(s segment) bool { return s.Table == t.String() })
+	}
 	for _, name := range spelledNames(t, types, altered) {
 		declared := types[strings.ToLower(name)]
 		own := tableschema.Column{Name: name, Type: strings.TrimSuffix(string(declared), notNull), NotNull: declared.required()}

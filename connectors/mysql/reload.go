@@ -64,7 +64,8 @@ func (c *changes) renamedTables(ctx context.Context, source sourceState) (rename
 		}
 		for _, t := range c.tables {
 			isNew := source.Columns[t.String()] == nil
-			if isNew && c.repairsTable(t) && source.Columns[gone.String()].resemble(typesOf(t)) {
+			maySweepUnasked := capture.PolicyOf(c.task, c.values).Automatic && c.maySweep(t)
+			if isNew && maySweepUnasked && source.Columns[gone.String()].resemble(typesOf(t)) {
 				renamed = append(renamed, t)
 			}
 		}
@@ -123,6 +124,9 @@ func (c *changes) reloadOrStop(ctx context.Context, t *table, at offset, d drift
 	fits, err := c.stillFits(ctx, t)
 	if err != nil {
 		return at, err
+	}
+	if !fits && d.sweeps {
+		d.cause += ". If it has another name now, change the option tables instead"
 	}
 	if !fits {
 		return at, c.gap(t, at.position, d.cause)

@@ -2,6 +2,7 @@ package mysql
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	past "github.com/gstorm/gstorm/internal/model/history"
 )
 
 // describeTables reads the tables of the option from the catalog, and orders them parents first. It returns those that each one references.
@@ -214,8 +216,9 @@ func (c *changes) gap(t *table, at position, why string) error {
 		capture.LogSkipped(c.task, cause)
 		return nil
 	}
-	if t == nil {
-		cause += ". That also concerns the tables of the job's other spouts for this server"
+	err := capture.Stop(c.task, cause, names...)
+	if stopped, is := errors.AsType[*past.StoppedError](err); is {
+		stopped.OfServer = t == nil
 	}
-	return capture.Stop(c.task, cause, names...)
+	return err
 }

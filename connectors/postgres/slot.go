@@ -173,7 +173,7 @@ func (c *changes) prepare(ctx context.Context, h *history) (publication uint32, 
 	return number(row[0]), nil
 }
 
-// checkPolicies returns an error if row-level security would fail a snapshot. It precedes the slot, which nobody would drop, and the truncates.
+// checkPolicies returns an error if row-level security or a missing privilege would fail a snapshot. It precedes the slot, which nobody would drop, and the truncates.
 func (c *changes) checkPolicies(ctx context.Context) error {
 	requested := capture.Requested(c.task, c.values.Texts("tables"), c.source.Requests).Tables
 	for _, table := range c.tables {
@@ -181,7 +181,7 @@ func (c *changes) checkPolicies(ctx context.Context) error {
 		if !needsSnapshot && !c.policy().Automatic {
 			continue
 		}
-		if err := policies.Check(ctx, c.db, table.name); broker.IsPermanent(err) && !needsSnapshot {
+		if err := cmp.Or(policies.CheckLock(ctx, c.db, table.name), policies.Check(ctx, c.db, table.name)); broker.IsPermanent(err) && !needsSnapshot {
 			c.task.Logger.Warn("the next migration that loads the table again will stop the spout", slog.Any("error", err))
 		} else if err != nil {
 			return explain(err)

@@ -165,3 +165,61 @@ func TestARefusedRunWithoutStateLeavesNoSlot(t *testing.T) {
 		t.Errorf("the server has the slots and publications %v", names)
 	}
 }
+
+func TestAJoinIsNamedAndAPurgeHasTheFlagsOfAllItsSpouts(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	s := newShop(t, startServer(t, mysql), nil)
+	file := filepath.Join(t.TempDir(), "shop.sql")
+	script := fmt.Sprintf(`CREATE TABLE customers (id BIGINT PRIMARY KEY) WITH ('connector' = 'mysql_changes', 'url' = '%s', 'table' = 'customers');
+		CREATE TABLE orders (id BIGINT PRIMARY KEY, customer_id BIGINT) WITH ('connector' = 'mysql_changes', 'url' = '%[1]s', 'table' = 'orders');
+		CREATE MATERIALIZED VIEW pairs AS SELECT count(*) FROM orders o JOIN customers c ON c.id = o.customer_id`, s.source.url)
+	must(t, os.WriteFile(file, []byte(script), 0o600))
+	run := []string{"run", file, "--state", file + ".state", "--catch-up"}
+	if log, err := command(t, run...); err != nil || !strings.Contains(log, "no common commits") {
+		t.Fatal(err, log)
+	}
+	s.run(s.source, "DELETE FROM orders WHERE id = 1; RESET MASTER")
+	log, err := command(t, run...)
+	_, flags, _ := strings.Cut(log, "in the same start, so write ")
+	if flags, _, _ = strings.Cut(flags, "\n"); err == nil || flags == "" {
+		t.Fatal(err, log)
+	}
+	if log, err := command(t, append(run, strings.Fields(flags)...)...); err != nil {
+		t.Fatal(err, log)
+	}
+}
+
+func TestWhatACopyHasLostIsOnlyCreatedWithItsRows(t *testing.T) {
+	harness.Slow(t, "half a minute")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			server := startServer(t, kind)
+			s := newShop(t, server, server)
+			s.start(true)
+			for _, c := range []struct {
+				statement, message string
+				isStopped          bool
+			}{
+				{"DROP TABLE orders", "the copy has no table orders", true},
+				{"ALTER TABLE orders DROP COLUMN price", "table orders has lost the column price", true},
+				{"DROP TABLE orders", "the copy has no table orders", false},
+			} {
+				s.until(s.difference)
+				if c.isStopped {
+					must(t, s.copy.cmd.Process.Signal(os.Interrupt))
+					<-s.copy.ended
+				}
+				s.run(s.target, c.statement)
+				if s.order(); c.isStopped {
+					s.copy.start(false)
+				}
+				s.until(func() string {
+					log := s.copy.log()[s.copy.logStart:]
+					return map[bool]string{false: "the log lacks " + c.message}[strings.Contains(log, c.message) && strings.Contains(log, "--resnapshot orders")]
+				})
+				s.copy.restart("orders")
+			}
+			s.until(s.difference)
+		})
+	}
+}

@@ -71,6 +71,10 @@ func TestCascadesThatTheBinlogLacks(t *testing.T) {
 		s.run(s.source, forum)
 		s.copyTables("comments", true)
 		for id := range 4 {
+			if id == 2 {
+				s.copy.flags = []string{"--accept-loss"}
+				s.copy.restart()
+			}
 			s.run(s.source, fmt.Sprint("DELETE FROM users WHERE id = ", id))
 			s.untilEqual(forumRows[2])
 		}

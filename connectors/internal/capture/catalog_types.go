@@ -45,5 +45,5 @@ func CheckCatalogTypes(v catalog.Values, table string, now dbtable.Table) error 
 // LostColumn returns the permanent error of a spout with HasCatalogTypes whose table no longer has one of its fields.
 func LostColumn(table, column string) error {
 	return broker.Permanent(fmt.Errorf("change capture of %s has stopped: the column %s was dropped or renamed since the job was loaded. %s. "+
-		"A table in a flow reads all columns, unless its spout has the option fields", table, column, loadAgain))
+		"If the job does not need that column, leave it out of the option fields; without that option, a table in a flow reads all columns", table, column, loadAgain))
 }

@@ -141,8 +141,14 @@ func (w *databaseWriter) planMigrations(ctx context.Context, announced []announc
 		for _, definition := range a.definitions {
 			m.source = definition.After(m.source)
 		}
+		if m.source == nil { // see withUnannounced
+			continue
+		}
 		target, err := w.ReadCopy(ctx, a.name)
 		if err != nil {
+			return nil, err
+		}
+		if err := w.checkEarlierRows(&m, a, target); err != nil {
 			return nil, err
 		}
 		if err := w.checkKey(ctx, m, target); err != nil {

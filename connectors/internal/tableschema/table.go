@@ -23,6 +23,12 @@ type Table struct {
 	Dropped []Column `json:"dropped,omitempty"`
 	// Children has the foreign keys whose actions a copy has to repeat after a rowkind.CascadingDelete.
 	Children []Child `json:"children,omitempty"`
+	// Listed is its name for --resnapshot; "": the spout has no start: first, so a copy need not have all rows.
+	Listed string `json:"listed,omitempty"`
+	// Continues says that the spout has emitted rows of the table before, and does not emit these again.
+	Continues bool `json:"continues,omitempty"`
+	// Request is the last ID of --resnapshot whose rows the copy has begun to get. Only the notes of sinks have it.
+	Request string `json:"request,omitempty"`
 }
 
 // Child is a foreign key that references a Table. It deletes its rows with their parent, or sets its columns to null.

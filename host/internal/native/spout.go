@@ -183,7 +183,10 @@ func (s *nativeSpout) runLoop(ctx context.Context) error {
 // prepareRepair adds the flags that resolve a *history.ChangedError or *history.StoppedError, and returns other errors as they are. It takes a checkpoint first, because
 // flags that the last checkpoint records as applied would be ignored.
 func (s *nativeSpout) prepareRepair(ctx context.Context, err error) error {
-	if errors.As(err, new(*history.StoppedError)) {
+	if stopped, is := errors.AsType[*history.StoppedError](err); is {
+		if flags := s.Env.Plan.ResnapshotFlagsOfServer(s.Component); flags != "" && stopped.OfServer {
+			err = fmt.Errorf("%w. The other spouts of that server need their snapshots in the same start, so write %s", err, flags)
+		}
 		if flags := s.Env.Plan.ResnapshotFlags(s.Component); flags != "" {
 			return fmt.Errorf("%w. Steps with state would count the rows of that snapshot again, unless they handle its truncate: to compute them anew, start with %s", err, flags)
 		}

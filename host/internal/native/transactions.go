@@ -3,6 +3,8 @@ package native
 import (
 	"context"
 	"fmt"
+	"log/slog"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/tree"
@@ -74,6 +76,7 @@ func newCommits(b *nativeBolt) *commits {
 		warnOfLockstep(b)
 		return nil
 	}
+	noteSeveralSpouts(b)
 	query.KeepTransactions(p.FeedsOnlyAtomicSinks(b.Component))
 	b.Out.KeepWhole(func() {
 		b.Log.Warn(fmt.Sprintf("the query has more than %d results or %d MB at once, so they are split, and its tables show parts of them until the last",
@@ -87,6 +90,20 @@ func warnOfLockstep(b *nativeBolt) {
 	if inputs := b.Component.Inputs; b.Index == 0 && len(inputs) == 1 && isCaptured(inputs[0]) {
 		b.Log.Warn("the query has several tasks, so it also emits results from inside the source's transactions: give it one task to see only committed states")
 	}
+}
+
+// noteSeveralSpouts names a query that combines captured tables. That is a warning if a consumer would act on a state that was never committed.
+func noteSeveralSpouts(b *nativeBolt) {
+	p := b.Env.Plan
+	if b.Index > 0 || b.Component.Hidden != nil || len(p.CombinedCaptures(b.Component)) < 2 {
+		return
+	}
+	level := slog.LevelWarn
+	if p.FeedsOnlyTables(b.Component) {
+		level = slog.LevelInfo
+	}
+	b.Log.Log(context.Background(), level, "the query combines tables whose spouts have no common commits, so its result can briefly have only a part of a transaction. "+
+		"For sums that always add up, query a copy with one sink; for events, use the changes of one table", slog.String("spouts", strings.Join(p.CombinedCaptures(b.Component), ",")))
 }
 
 // beginPart is called before the tuples of the cursor's part.

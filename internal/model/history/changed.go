@@ -15,7 +15,11 @@ func (e *ChangedError) Error() string { return e.Cause.Error() }
 func (e *ChangedError) Unwrap() error { return e.Cause }
 
 // StoppedError says that a spout of captured changes needs a new snapshot. The host adds the flags for bolts that would count its rows again.
-type StoppedError struct{ Cause error }
+type StoppedError struct {
+	Cause error
+	// OfServer says that the job's other spouts with the same url stop too. The host adds their flags, because a run with only some fails again.
+	OfServer bool
+}
 
 // Error returns that of the cause.
 func (e *StoppedError) Error() string { return e.Cause.Error() }

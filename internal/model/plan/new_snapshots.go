@@ -128,6 +128,20 @@ func (p *Plan) ResnapshotFlags(spout *Component) string {
 	return strings.Join(slices.Compact(flags), " ")
 }
 
+// ResnapshotFlagsOfServer returns the flags for the tables of all change spouts that have the url of one; "": they have no others than that one.
+func (p *Plan) ResnapshotFlagsOfServer(spout *Component) string {
+	var tables []string
+	for _, c := range p.Components {
+		if c.Has(trait.Captures) && c.Implementation.Options["url"] == spout.Implementation.Options["url"] {
+			tables = append(tables, c.CapturedTables()...)
+		}
+	}
+	if containsAll(spout.CapturedTables(), tables) {
+		return ""
+	}
+	return "--resnapshot " + strings.Join(slices.Compact(slices.Sorted(slices.Values(tables))), " --resnapshot ")
+}
+
 // CopiedSpout returns the change spout whose tuples a sink applies as they are, after at most some filters; nil: the sink is no such copy.
 func (p *Plan) CopiedSpout(sink *Component) *Component {
 	if sink.Implementation.Options["changes"] != true || len(sink.Inputs) != 1 {

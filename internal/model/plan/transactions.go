@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -53,6 +54,22 @@ func (p *Plan) FeedsOnlyAtomicSinks(c *Component) bool {
 		options := to.Implementation.Options
 		return !to.writesAtomically() || options["changes"] != true || options["upsert"] == nil
 	})
+}
+
+// CombinedCaptures returns the IDs of the change spouts that a query reads directly, except those that it only looks up.
+func (p *Plan) CombinedCaptures(query *Component) (spouts []string) {
+	for i, in := range query.Inputs {
+		if p.Component(in.From).Has(trait.Captures) && p.role(query, i) == eventtime.Stream && !slices.Contains(spouts, in.From) {
+			spouts = append(spouts, in.From)
+		}
+	}
+	return spouts
+}
+
+// FeedsOnlyTables reports whether each change of a query's result is replaced by later ones, so that nobody acts on it.
+func (p *Plan) FeedsOnlyTables(query *Component) bool {
+	nets, _, _ := query.Config.Bool(gstorm.NetChanges) // it was validated
+	return nets || query.IsSharedView() || p.FeedsOnlyAtomicSinks(query)
 }
 
 // ShowsEachCommit reports whether a spout passes transactions to a query whose single changes somebody sees.

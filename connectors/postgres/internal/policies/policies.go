@@ -38,3 +38,13 @@ func Check(ctx context.Context, conn *pgconn.PgConn, table string) error {
 	}
 	return broker.Permanent(fmt.Errorf("row-level security can hide rows of table %s from the user: %s", table, Fix))
 }
+
+// CheckLock returns a permanent error if the user may not lock a table for a snapshot. Privileges on its columns do not suffice for that.
+func CheckLock(ctx context.Context, conn *pgconn.PgConn, table string) error {
+	result := conn.ExecParams(ctx, "SELECT 1 WHERE NOT has_table_privilege($1, 'SELECT')", [][]byte{[]byte(table)}, nil, nil, nil).Read()
+	if len(result.Rows) == 0 {
+		return result.Err
+	}
+	return broker.Permanent(fmt.Errorf("permission denied: a snapshot locks table %s, which needs GRANT SELECT on the whole table. "+
+		"To keep columns out of the job, use the option fields or the column list of a publication", table))
+}
