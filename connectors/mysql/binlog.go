@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/replication"
 
 	"github.com/gstorm/gstorm/connectors/broker"
+	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
@@ -278,6 +280,10 @@ func (c *changes) readRows(ctx context.Context, e *replication.RowsEvent) error 
 		} else if operation == broker.Update && err == nil {
 			what.old, err = l.record(ctx, rows[0])
 		}
+		if err == nil && c.readsBacklog() && c.lacksKey(what.row) {
+			capture.LogSkipped(c.task, fmt.Sprintf("changes of table %s lack its key", t))
+			return nil
+		}
 		if err == nil {
 			err = c.take(ctx, t, at, what)
 		}
@@ -286,6 +292,13 @@ func (c *changes) readRows(ctx context.Context, e *replication.RowsEvent) error 
 		}
 	}
 	return nil
+}
+
+// lacksKey reports whether a row lacks a column of the option primary_key, as between the statements that replace one.
+func (c *changes) lacksKey(row record) bool {
+	return slices.ContainsFunc(c.declaredKey, func(key string) bool {
+		return !slices.ContainsFunc(row.names, func(name string) bool { return strings.EqualFold(name, key) })
+	})
 }
 
 // take adds the messages of a change, as far as the snapshot does not have it.

@@ -160,9 +160,12 @@ func (c *changes) alter(ctx context.Context, t *table, at offset, e effect, stri
 	}
 	for _, column := range e.columns {
 		how := types.apply(column, strict, len(c.fields) > 0)
+		if dropsKey := column.to == "" && c.isKey(t, column.from); dropsKey && !column.conditional {
+			how = "was dropped"
+		}
 		if how != "" && (c.emits(column.from) || c.emits(column.to)) {
 			causes = append(causes, fmt.Sprintf("the column %s of table %s %s", cmp.Or(column.from, column.to), t, how))
-			altersKey = altersKey || c.isKey(t, column.from)
+			altersKey = altersKey || c.isKey(t, column.from) || c.isKey(t, column.to)
 		}
 	}
 	why := strings.Join(causes, ", and ")

@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/internal/sinkcore"
 	"github.com/gstorm/gstorm/connectors/internal/tablescan"
 	"github.com/gstorm/gstorm/connectors/line"
+	"github.com/gstorm/gstorm/internal/model/dbtable"
 	"github.com/gstorm/gstorm/internal/value/stability"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -64,6 +65,8 @@ func changesDefinition() catalog.Definition {
 			convert.TagDefinition(),
 			capture.NewSnapshotOption(),
 			capture.FromCatalogOption(),
+			{Name: dbtable.OrderedOption, Type: catalog.Texts, Doc: "the fields whose order matters to a query, so that the spout warns of an enum or a `citext` among them; gstorm sets it"},
+			{Name: dbtable.EquatedOption, Type: catalog.Texts, Doc: "the same for the fields that a query groups by or tests for equality, and `citext`"},
 		}, rowOptions("a generated one, or one that no table has, is an error")),
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of `fields`, or `value`, then those of `metadata`", Doc: "each change: the columns that `fields` names, or an object of all"},
 			line.DescribeErrors("`message`, `error`, then those of `metadata`", "invalid changes, with `on_error: emit`")},

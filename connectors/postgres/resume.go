@@ -12,6 +12,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/internal/model/dbtable"
 )
 
 // describeTables finds the tables of the option tables, and orders them parents first.
@@ -73,6 +74,9 @@ func (c *changes) resume(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if h.broken != "" && len(swapped) == len(c.tables) && request.ID == "" {
+		c.task.Logger.Warn("all tables were replaced, and are loaded again", slog.String("cause", h.broken))
+	}
 	next := source{System: h.SystemID, Timeline: h.Timeline, Requests: request.Record(c.source.Requests), Tables: make([]shape, len(c.tables)), Reloads: reloads}
 	next.Parents = c.knownParents()
 	verdicts := make([]verdict, len(c.tables))
@@ -107,6 +111,9 @@ func (c *changes) resume(ctx context.Context) error {
 			return err
 		}
 		c.warnOfUnread(table, now)
+		if err := c.warnOfComparisons(ctx, table, now); err != nil {
+			return err
+		}
 		if err := c.adopt(ctx, cmp.Or(c.source.shape(table), &shape{}), now, afresh || h.broken != ""); err != nil {
 			return err
 		}
@@ -118,6 +125,10 @@ func (c *changes) resume(ctx context.Context) error {
 		if isRenewed && c.policy().Skips {
 			c.task.Logger.Info("the spout continues without a new snapshot, because it emits only new changes", slog.String("table", table.listed))
 			continue
+		}
+		if isSwapped := slices.Contains(swapped, table) && c.source.shape(table) != nil; isSwapped && h.broken == "" {
+			c.task.Logger.Warn("the table was swapped, and the new one was not published until now. So since the swap, readers can see parts of transactions: "+
+				"pause the writers for such a migration, until the table is loaded", slog.String("table", table.listed))
 		}
 		if isRenewed {
 			renewed = append(renewed, table.listed)
@@ -194,6 +205,29 @@ func (c *changes) warnOfUnread(table *relation, s *shape) {
 	for _, child := range s.Unpublished {
 		c.task.Logger.Warn("changes of a table that inherits are not emitted: add it to the publication", slog.String("table", table.listed), slog.String("part", child))
 	}
+}
+
+// warnOfComparisons names the columns that a query compares as strings, and the server in another way.
+func (c *changes) warnOfComparisons(ctx context.Context, table *relation, s *shape) error {
+	ordered := c.values.Texts(dbtable.OrderedOption)
+	for _, a := range s.Columns {
+		isOrdered := slices.Contains(ordered, a.Name)
+		if a.Dropped || !isOrdered && !slices.Contains(c.values.Texts(dbtable.EquatedOption), a.Name) {
+			continue
+		}
+		log := c.task.Logger.With(slog.String("table", table.listed), slog.String("column", a.Name))
+		if isOrdered && a.Labels != nil {
+			log.Warn("a query orders the values of an enum as strings, and not as the enum does: map them to numbers first, as with CASE")
+		}
+		isCitext, err := one(ctx, c.db, "SELECT 1 FROM pg_type WHERE oid = $1 AND typname = 'citext'", fmt.Sprint(a.Type))
+		if err != nil {
+			return err
+		}
+		if isCitext != nil {
+			log.Warn("a query compares the values of a citext with their case, unlike the server: convert them to lower case first")
+		}
+	}
+	return nil
 }
 
 // examine returns the shape of a table and what follows from it, unless that stops the spout. again is true if --resnapshot concerns it.

@@ -159,7 +159,29 @@ func (s *shape) hasRows(ctx context.Context, conn *pgconn.PgConn, oid uint32, co
 	if result.Err != nil { // it is not permanent, because more DDL may have followed the shape
 		return false, fmt.Errorf("table %s: %w", s.Name, result.Err)
 	}
-	return len(result.Rows) > 0, nil
+	if len(result.Rows) > 0 {
+		return true, nil
+	}
+	return false, s.checkFiles(ctx, conn, oid)
+}
+
+// checkFiles returns an error if the table, or its part with an OID, was rewritten since the shape was read. A query that has waited for that
+// has seen the rewrite as the transaction of each row.
+func (s *shape) checkFiles(ctx context.Context, conn *pgconn.PgConn, oid uint32) error {
+	var files []string
+	for _, p := range s.Parts {
+		if p.Gone == 0 && (oid == s.OID || oid == p.OID) {
+			files = append(files, fmt.Sprintf("(%d::oid, %d::oid)", p.OID, p.File))
+		}
+	}
+	if files == nil {
+		return nil
+	}
+	rewritten, err := one(ctx, conn, "SELECT 1 FROM pg_class JOIN (VALUES "+strings.Join(files, ", ")+") known(oid, file) USING (oid) WHERE relfilenode <> file")
+	if rewritten != nil {
+		return fmt.Errorf("table %s was rewritten while the spout looked at its rows", s.Name)
+	}
+	return err
 }
 
 // isFilled reports whether a partition has rows. One that has just left the table shows none, so it keeps its part.Filled.
@@ -203,13 +225,13 @@ func (s *shape) broughtRows(ctx context.Context, conn *pgconn.PgConn, p part, in
 }
 
 // wasUnlogged reports whether the last ALTER TABLE of a part has written its rows again, as SET LOGGED does. VACUUM FULL and CLUSTER keep the
-// transactions of the rows, and those that follow a TRUNCATE have later commands.
+// transactions of the rows, and those that follow a TRUNCATE have later commands. An update or delete overwrites the command of a row with its own.
 func (s *shape) wasUnlogged(ctx context.Context, conn *pgconn.PgConn, p part) (bool, error) {
 	row, err := one(ctx, conn, `SELECT xmin, cmin FROM pg_class WHERE oid = $1 AND has_table_privilege($2::oid, 'SELECT') AND NOT row_security_active($2::oid)`, fmt.Sprint(p.OID), fmt.Sprint(s.OID))
 	if row == nil {
 		return false, err
 	}
-	return s.hasRows(ctx, conn, p.OID, fmt.Sprintf("xmin = '%d'::xid AND cmin::text::int8 <= %d", number(row[0]), number(row[1])))
+	return s.hasRows(ctx, conn, p.OID, fmt.Sprintf("xmin = '%d'::xid AND xmax = '0'::xid AND cmin::text::int8 <= %d", number(row[0]), number(row[1])))
 }
 
 // references returns the tables that each table references by foreign keys.

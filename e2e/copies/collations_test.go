@@ -2,6 +2,8 @@ package copies
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -44,4 +46,32 @@ func TestGroupsThatACollationTakesForEqualDoNotOverwriteEachOther(t *testing.T) 
 	s.until(has("BERN1 Oslo1 Rome1"))
 	s.run(s.target, "ALTER TABLE cities MODIFY city VARCHAR(20) COLLATE utf8mb4_bin")
 	s.until(has("BERN1 Oslo1 Rome1 oslo2"))
+}
+
+func TestAQueryIsToldWhatTheServerComparesInAnotherWay(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	s := newShop(t, startServer(t, postgres), nil)
+	s.run(s.source, "CREATE EXTENSION citext; ALTER TABLE orders ALTER note TYPE citext")
+	const enum, citext = "orders the values of an enum", "values of a citext"
+	script := `CREATE TABLE orders WITH ('connector' = 'postgres_changes', 'url' = '%s', 'table' = 'orders'); CREATE MATERIALIZED VIEW v AS `
+	for name, c := range map[string]struct {
+		text     string
+		isWarned bool
+	}{
+		"right.sql": {script + "SELECT status, lower(note) AS note, count(*) FROM orders WHERE status <> 'new' GROUP BY 1, 2", false},
+		"wrong.sql": {script + "SELECT note, count(*) FROM orders WHERE status >= 'paid' GROUP BY note", true},
+		"flow.py": {`from gostorm import Builtin, Topology, table
+
+class Flow(Topology):
+    orders = table(Builtin.spec("postgres_changes", url="%s", tables="orders"), key="id")
+    highest = orders.group_by("note").aggregate(status="max(status)")
+`, true},
+	} {
+		file := filepath.Join(t.TempDir(), name)
+		must(t, os.WriteFile(file, fmt.Appendf(nil, c.text, s.source.url), 0o600))
+		log, err := command(t, "run", file, "--state", file+".state", "--catch-up")
+		if err != nil || strings.Contains(log, enum) != c.isWarned || strings.Contains(log, citext) != c.isWarned {
+			t.Errorf("%s: %v\n%s", name, err, log)
+		}
+	}
 }

@@ -51,7 +51,7 @@ func (r Reloads) WithoutBacklogs() Reloads {
 
 // LogSkipped warns of changes that would stop the spout if --resnapshot did not cover them.
 func LogSkipped(task *gstorm.TaskContext, cause string) {
-	task.Logger.Warn("changes are missing, and the spout continues because of the new snapshot", slog.String("cause", cause))
+	task.Logger.Warn("changes are missing, and the spout continues because of the new snapshot. If a backup was restored, rows that have gone back make events too", slog.String("cause", cause))
 }
 
 // Notes returns the field rowkind.UnchangedColumns of the step's tuple.

@@ -27,6 +27,12 @@ const askWithin = 15 * time.Second
 // Option is set on a spout of captured changes whose option types is from Find.
 const Option = "from_catalog"
 
+// The options by which a spout of PostgreSQL's changes gets the fields that queries compare, because the server does that in other ways for some types.
+const (
+	OrderedOption = "ordered_fields"
+	EquatedOption = "equated_fields"
+)
+
 // Table is what a spout can emit of a table.
 type Table struct {
 	Columns gstorm.Fields // in the order of the catalog

@@ -95,6 +95,7 @@ func Compile(t *gstorm.Topology, output int, env job.Environment) (components []
 		c.env.Taken = append(c.env.Taken, component.ID)
 	}
 	compiled := c.output(&c.steps[output])
+	compiled.NameComparedFields(t.Components)
 	for i := range compiled.Components {
 		if bolt := &compiled.Components[i]; bolt.Implementation.Type == gstorm.FileImplementation {
 			bolt.Config = bolt.Config.Merge(c.functions[bolt.Class])

@@ -98,6 +98,8 @@ type Job struct {
 	Warnings gstorm.Problems
 	// ResultWarnings are those of Warnings that also matter if the sources end.
 	ResultWarnings gstorm.Problems
+
+	compared []comparedField
 }
 
 // Result is a query of a script.
@@ -169,6 +171,7 @@ func compile(text string, env Environment, former func(column string) bool) (*co
 	}
 	c.checkCommonColumns()
 	c.finishReloaded()
+	c.NameComparedFields(c.Components)
 	c.warnOfStaleReads()
 	return c, nil
 }
@@ -317,6 +320,7 @@ func (c *compiler) query(s *syntax.Statement) {
 		c.add(gstorm.BoltKind, result.Component+PrintSuffix, "file", map[string]any{"path": "-", "format": "json"}, s.At).Inputs = from(result.Component)
 	}
 	c.noteAppending(p, result.Component)
+	c.noteComparedTexts(p)
 	c.warnOfEmptyCells(p) // the spouts have sampled their files by now
 	c.Results = append(c.Results, result)
 }

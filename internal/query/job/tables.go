@@ -153,8 +153,8 @@ func (q *query) noteUnknownValues(input int, row value.Row) {
 // warnOfNetChanges gets the values of the tuple that begins a new snapshot, and warns if that takes the place of events.
 func (q *query) warnOfNetChanges(input int, values []any) {
 	if q.form == changeform.Changes && q.context != nil && q.captured[input].ReplacesChanges(values) {
-		q.context.Logger.Warn("the new snapshot replaces changes that the job can't read from the database's log, so a row that has passed several states meanwhile makes one event. " +
-			"If a migration swaps a table, pause its writers until the table is loaded again")
+		q.context.Logger.Warn("the new snapshot replaces changes that the job can't read from the database's log, so a row that has passed several states meanwhile makes one event, " +
+			"and so does one that a restored backup has set back. If a migration swaps a table, pause its writers until the table is loaded again")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/dbtable"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/typed"
 	"github.com/gstorm/gstorm/internal/query/mentions"
 	"github.com/gstorm/gstorm/internal/sql/planner"
@@ -207,4 +208,36 @@ func typesOf(t *planner.Table) map[string]any {
 		}
 	}
 	return types
+}
+
+// noteComparedTexts adds those of a plan to Job.compared.
+func (c *compiler) noteComparedTexts(p *planner.Plan) {
+	for _, text := range p.ComparedTexts {
+		if in, isRead := c.sources[text.Table]; isRead {
+			c.compared = append(c.compared, comparedField{in.From, text.Column, text.IsOrdered})
+		}
+	}
+}
+
+// comparedField is a planner.ComparedText of a component's tuples.
+type comparedField struct {
+	component, name string
+	isOrdered       bool
+}
+
+// NameComparedFields sets dbtable.OrderedOption and dbtable.EquatedOption of the spouts among some components that the job reads.
+func (j *Job) NameComparedFields(components []gstorm.Component) {
+	for _, field := range j.compared {
+		spout := (&gstorm.Topology{Components: components}).Component(field.component)
+		if spout == nil || spout.Implementation.Name != "postgres_changes" {
+			continue
+		}
+		options, option := spout.Implementation.Options, dbtable.EquatedOption
+		if field.isOrdered {
+			option = dbtable.OrderedOption
+		}
+		if names := plan.Names(options[option]); !slices.Contains(names, field.name) {
+			options[option] = append(slices.Clip(names), field.name)
+		}
+	}
 }

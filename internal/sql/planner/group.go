@@ -54,6 +54,9 @@ func (p *planner) bindAggregate(e *syntax.Expr, s *scope) *term {
 	if e.Op == "COUNT" && len(args) == 1 {
 		p.noteNullTest(e.At, args[0])
 	}
+	if isOrdered := slices.Contains(orderingOperators, e.Op); isOrdered || e.Distinct {
+		p.noteCompared(args, isOrdered)
+	}
 	var result value.Type
 	if aggregate.Exists(e.Op) {
 		p.checkWithinGroup(e, args)
@@ -149,6 +152,7 @@ func collect(terms []*term, is func(*term) bool) (found []*term) {
 // group aggregates by keys, and changes terms so that they read the result.
 // totals are the values of the keys of groups that also exist without rows.
 func (p *planner) group(r *relation, at int, keys, terms []*term, totals ...value.Row) *relation {
+	p.noteCompared(keys, false)
 	if r, by := p.clockColumns(r, slices.Concat(keys, collect(terms, isGrouped))); by != nil {
 		decided := func(t *term) *term { return p.substitute(t, by) }
 		copy(terms, mapped(terms, decided))
@@ -247,6 +251,7 @@ func (p *planner) aggregates(r *relation, calls []*term, retracts bool) (*relati
 }
 
 func (p *planner) sorts(r *relation, terms []*term, order []syntax.Order) (sorts []operator.Sort) {
+	p.noteCompared(terms, true)
 	for i, t := range terms {
 		key := p.evaluate(t, r)
 		if t.shape.Type.Kind == value.Any {

@@ -111,6 +111,8 @@ type Plan struct {
 	KeyFollowsClock bool
 	// NullTests has the columns of tables that IS NULL, COALESCE or COUNT test as they are.
 	NullTests []NullTest
+	// ComparedTexts has the columns of text in tables whose values the query compares as they are.
+	ComparedTexts []ComparedText
 	// RepeatsLocalHour is set if two windows get the same primary key when the clocks go back.
 	RepeatsLocalHour bool
 
@@ -123,6 +125,13 @@ type NullTest struct {
 	At     int
 	Table  *Table
 	Column string
+}
+
+// ComparedText is a column of a table. IsOrdered says that the result depends on the order of its values, and not only on their equality.
+type ComparedText struct {
+	Table     *Table
+	Column    string
+	IsOrdered bool
 }
 
 // RepeatsKeys reports whether a result that only appends can have several rows with the primary key of its sink.

@@ -310,18 +310,40 @@ func isTruncatedShare(dividend, divisor *term) bool {
 	return !isAverage && dividend.has(isTotal) && (divisor.has(isTotal) || divisor.subquery != nil)
 }
 
+// tableColumn returns the column of a table whose value a term is; nil: it is computed.
+func tableColumn(t *term) *column {
+	for c := t.column; c != nil && c.definition != nil; c = c.definition.column {
+		if c.table != nil {
+			return c
+		}
+	}
+	return nil
+}
+
 // noteNullTest adds a call to Plan.NullTests if its argument is a column of a table.
 func (p *planner) noteNullTest(at int, argument *term) {
-	for c := argument.column; c != nil && c.definition != nil; c = c.definition.column {
-		if c.table != nil {
-			p.NullTests = append(p.NullTests, NullTest{at, c.table, c.label})
-			return
+	if c := tableColumn(argument); c != nil {
+		p.NullTests = append(p.NullTests, NullTest{at, c.table, c.label})
+	}
+}
+
+// noteCompared adds those of some terms that are columns of text to Plan.ComparedTexts.
+func (p *planner) noteCompared(terms []*term, isOrdered bool) {
+	for _, t := range terms {
+		if c := tableColumn(t); c != nil && c.typ.Kind == value.Text {
+			p.ComparedTexts = append(p.ComparedTexts, ComparedText{c.table, c.label, isOrdered})
 		}
 	}
 }
 
+// orderingOperators are the calls whose results depend on the order of their arguments' values.
+var orderingOperators = []string{"<", "<=", ">", ">=", "BETWEEN", "GREATEST", "LEAST", "MIN", "MAX"}
+
 // scalarCall is apply for a call that the user has written.
 func (p *planner) scalarCall(at int, op string, args []*term) *term {
+	if isOrdered := slices.Contains(orderingOperators, op); isOrdered || slices.Contains(rowOperators, op) || op == "LIKE" {
+		p.noteCompared(args, isOrdered)
+	}
 	if comparesRows(op, args) && p.corrects("the comparison of rows") {
 		return p.rowComparison(at, op, args)
 	}
