@@ -125,7 +125,7 @@ func (c *changes) reloadOrStop(ctx context.Context, t *table, at offset, d drift
 	if err != nil {
 		return at, err
 	}
-	if !fits && d.sweeps {
+	if !fits && strings.HasSuffix(d.cause, renamed) {
 		d.cause += ". If it has another name now, change the option tables instead"
 	}
 	if !fits {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -172,7 +173,7 @@ func (c *changes) open(ctx context.Context, task *gstorm.TaskContext) error {
 	}
 	// A table that is no longer read gets a new snapshot if it is added again.
 	c.sent.segments = &segments{slices.DeleteFunc(c.sent.segments.all(), func(s segment) bool {
-		return !slices.ContainsFunc(c.tables, func(table *relation) bool { return table.name == s.Table })
+		return !slices.ContainsFunc(c.tables, func(table *relation) bool { return table.name == strings.TrimSuffix(s.Table, earlierSuffix) })
 	})}
 	c.source, c.shrunk, c.opened = cmp.Or(c.source, &source{Unpadded: !c.known}), map[uint32]bool{}, true
 	return nil

@@ -130,7 +130,7 @@ func (c *changes) startReload(next *source, table *relation, v verdict) {
 	} else {
 		next.Reloads = next.Reloads.Start(table.name, v.remedy == sweep, hasNoRowsYet)
 	}
-	c.sent.segments = &segments{slices.DeleteFunc(slices.Clone(c.sent.segments.all()), func(s segment) bool { return s.Table == table.name })}
+	c.sent.segments = c.sent.segments.restart(table.name)
 }
 
 // keepBacklog has the unread changes of a table precede its new snapshot in next, which is about to replace c.source.

@@ -68,6 +68,26 @@ func (s *segments) without(match func(segment) bool) *segments {
 	return &segments{list}
 }
 
+// earlierSuffix follows the name of a table in the segments of the snapshot before its reload.
+const earlierSuffix = " before"
+
+// restart returns the segments with which a table is read from its first row again. Those that still drop changes stay under another name,
+// because a refresh emits the log from the offset on, and the consumers already have the effects of these changes.
+func (s *segments) restart(table string) *segments {
+	dropsChanges := slices.ContainsFunc(s.of(table), func(one segment) bool { return one.Seen != "" })
+	var list []segment
+	for _, one := range s.all() {
+		switch {
+		case one.Table == table && !dropsChanges, one.Table == table+earlierSuffix && dropsChanges:
+			continue
+		case one.Table == table:
+			one.Table += earlierSuffix
+		}
+		list = append(list, one)
+	}
+	return &segments{list}
+}
+
 // saw reports whether the segment has the effects of a transaction.
 func (s *segment) saw(xid uint32, commit pglogrepl.LSN) bool {
 	if s.Seen == "" || commit > s.Until {
@@ -85,11 +105,10 @@ func (s *segment) saw(xid uint32, commit pglogrepl.LSN) bool {
 
 // inSnapshot reports whether the snapshot has the effect of the current transaction on a row. key is nil for the whole table.
 func (c *changes) inSnapshot(ctx context.Context, table *relation, key []string) (bool, error) {
-	if c.source.Reloads.Refreshes(table.name) {
-		return false, nil
-	}
 	list := c.sent.segments.of(table.name)
-	if c.snapshot != nil && c.isUnread(table) { // the open transaction will read the rest
+	if c.source.Reloads.Refreshes(table.name) {
+		list = c.sent.segments.of(table.name + earlierSuffix)
+	} else if c.snapshot != nil && c.isUnread(table) { // the open transaction will read the rest
 		list = append(list, c.snapshot.segment)
 	}
 	for i, s := range list {

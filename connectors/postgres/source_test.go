@@ -168,6 +168,7 @@ func TestTheSourceChanges(t *testing.T) {
 	t.Run("a table is altered at the start", func(t *testing.T) { testAlteredAtTheStart(t, s) })
 	t.Run("an update shows that a partition has rows", func(t *testing.T) { testUpdatedPartition(t, s) })
 	t.Run("a loss is accepted", func(t *testing.T) { testAcceptedSwap(t, s) })
+	t.Run("a refresh repeats no change of the snapshot before it", func(t *testing.T) { testRefreshAfterSnapshot(t, s) })
 	t.Run("older state keeps the padding of its keys", func(t *testing.T) { testPaddedState(t, s) })
 	t.Run("fields are never null silently", func(t *testing.T) { testFields(t, s) })
 	t.Run("the publication blocks no writes", func(t *testing.T) { testGeneratedColumns(t, s) })
@@ -496,4 +497,22 @@ func testLostSlotRetention(t *testing.T, s connectortest.Server) {
 	if retained := metrics.Value("retained_bytes").(int64); retained <= 1<<20 {
 		t.Errorf("a lost slot reports %d bytes, which would end its alert", retained)
 	}
+}
+
+func testRefreshAfterSnapshot(t *testing.T, s connectortest.Server) {
+	j := newJob(t, s, plainTable+"; INSERT INTO t VALUES (1)", "t")
+	defer j.end()
+	j.options["new_snapshot"] = "difference"
+	j.start(nil)
+	j.emits("insert t 1")
+	j.sql("INSERT INTO t VALUES (2)")
+	j.emits("insert t 2")
+	j.stop()
+	j.sql("INSERT INTO t VALUES (3)", "UPDATE t SET id = 4 WHERE id = 3")
+	j.start(resnapshot("t"))
+	j.emits("reload_mark t", "reload t 1", "reload t 2", "reload t 4", "reload_sweep t")
+	j.stop()
+	j.sql("ALTER TABLE t ADD flag int DEFAULT 1", "INSERT INTO t VALUES (5)")
+	j.start(nil)
+	j.emits("insert t 5", "reload t 1") // and none of the changes that the snapshot has had
 }

@@ -22,6 +22,8 @@ var railsMigrations = []railsMigration{
 	{"add_column", "ALTER TABLE orders ADD coupon VARCHAR(20); UPDATE orders SET coupon = 'spring' WHERE id = 1", ""},
 	{"add_column with a default", "ALTER TABLE customers ADD admin BOOLEAN DEFAULT FALSE NOT NULL; UPDATE customers SET admin = TRUE WHERE id = 2", ""},
 	{"add_timestamps", "ALTER TABLE orders ADD created_at TIMESTAMP(6) DEFAULT '2026-03-02 10:00:00.123456' NOT NULL", "ALTER TABLE orders ADD created_at DATETIME(6) DEFAULT '2026-03-02 10:00:00.123456' NOT NULL"},
+	{"a time for a later date", "ALTER TABLE orders ADD due TIMESTAMP(0); UPDATE orders SET due = '2026-03-02 10:00:00'", "ALTER TABLE orders ADD due DATETIME; UPDATE orders SET due = '2026-03-02 10:00:00'"},
+	{"change_column to date", "UPDATE orders SET due = '2026-03-03 11:00:00' WHERE id = 1; ALTER TABLE orders ALTER due TYPE DATE", "UPDATE orders SET due = '2026-03-03 11:00:00' WHERE id = 1; ALTER TABLE orders MODIFY due DATE"},
 	{"add_reference", "ALTER TABLE orders ADD referrer_id BIGINT; ALTER TABLE orders ADD FOREIGN KEY (referrer_id) REFERENCES customers (id); UPDATE orders SET referrer_id = 2", ""},
 	{"add_index", "CREATE UNIQUE INDEX by_name ON customers (name)", ""},
 	{"rename_column", "UPDATE orders SET note = 'before' WHERE id = 2; ALTER TABLE orders RENAME COLUMN note TO remark; UPDATE orders SET remark = 'after' WHERE id = 3", ""},

@@ -95,7 +95,7 @@ type databaseWriter struct {
 	begun       map[string]bool
 	keepsState  bool
 	timedOut    bool // the last batch has met its usual time limit while it was marking or cascading
-	hasFailed   bool // the last batch was not written
+	hasWritten  bool // the last attempt of this run has written its batch
 	hasCascaded bool // the current batch has repeated a cascade, which can have any number of rows
 	task        *gstorm.TaskContext
 	marks       *marks // as the last transaction has left them; nil: they have to be read
@@ -155,7 +155,7 @@ func (w *databaseWriter) Write(ctx context.Context, c gstorm.Commit, tuples []*g
 	if err != nil {
 		return broker.Permanent(err)
 	}
-	if w.hasFailed && w.changes.values.Bool(migrateOption) { // a table may be gone
+	if !w.hasWritten && w.changes.values.Bool(migrateOption) { // a table may be gone
 		announced = w.changes.withUnannounced(announced, tuples)
 	}
 	mayMigrate := len(announced) > 0 && w.changes.values.Bool(migrateOption)
@@ -168,7 +168,7 @@ func (w *databaseWriter) Write(ctx context.Context, c gstorm.Commit, tuples []*g
 	err = w.transact(ctx, c, tuples, announced)
 	isMarking := w.marks != nil && len(w.marks.Tables) > 0
 	w.timedOut = err != nil && ctx.Err() != nil && (isMarking || w.hasCascaded)
-	if w.hasFailed = err != nil && !errors.As(err, new(gstorm.TupleErrors)); w.hasFailed {
+	if w.hasWritten = err == nil || errors.As(err, new(gstorm.TupleErrors)); !w.hasWritten {
 		_ = w.Close() // at once, so that the transaction holds no locks until the next attempt
 		w.marks = nil
 	}

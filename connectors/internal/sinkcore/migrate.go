@@ -294,8 +294,8 @@ func (s *Changes) findDefinitions(tuples []*gstorm.Tuple) (isDefinition map[int]
 	return isDefinition, last
 }
 
-// dropFormerTexts leaves out the texts of a change that a later migration of its batch has converted to numbers. The copy has followed that
-// already, and would refuse them. The refresh brings the numbers.
+// dropFormerTexts leaves out the texts of a change that a later migration of its batch has converted to numbers or dates. The copy has
+// followed that already, and would refuse them. The refresh brings the converted values.
 func (s *Changes) dropFormerTexts(c *Change) {
 	source := s.sources.tables[c.Table.name]
 	if source == nil || c.Removes() {
@@ -305,8 +305,10 @@ func (s *Changes) dropFormerTexts(c *Change) {
 	var values []any
 	for i, name := range c.Columns {
 		text, isText := packed.Portable(c.Values[i]).(string)
-		isOfNumbers := isText && source.HasNumbers(name) && !slices.Contains(source.Key, name)
-		if _, err := strconv.ParseFloat(text, 64); !isOfNumbers || !errors.Is(err, strconv.ErrSyntax) {
+		_, err := strconv.ParseFloat(text, 64)
+		isNoNumber := source.HasNumbers(name) && errors.Is(err, strconv.ErrSyntax)
+		isNoDate := source.HasDates(name) && strings.Contains(text, ":")
+		if isFormer := isText && (isNoNumber || isNoDate); !isFormer || slices.Contains(source.Key, name) {
 			columns, values = append(columns, name), append(values, c.Values[i])
 		}
 	}

@@ -215,8 +215,7 @@ func (c Copy) stored(column Column, source *Table, own Column) capacity {
 func isConverted(has, needed, needs capacity) bool {
 	followedSource := has.family == needed.family && has.array == needed.array
 	holdsNumbers := has.family == decimal && needs.family == integer
-	holdsDates := (has.family == timestamp || has.family == instant) && needs.family == date
-	return followedSource && !holdsNumbers && !holdsDates
+	return followedSource && !holdsNumbers
 }
 
 // retype returns the statement that gives a column its Type. using is the clause by which PostgreSQL converts the values.

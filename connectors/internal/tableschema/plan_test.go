@@ -27,6 +27,7 @@ func TestAColumnFollowsItsType(t *testing.T) {
 		{PostgreSQL, PostgreSQL, "numeric(10,4)", "numeric(10,4)", "numeric(10,2)", `TYPE numeric(12,4)`, false}, // the user has chosen to round
 		{PostgreSQL, PostgreSQL, "timestamp(0) without time zone", "timestamp(6) without time zone", "timestamp(0) without time zone", "TYPE timestamp(6) without time zone", true},
 		{PostgreSQL, PostgreSQL, "date", "timestamp without time zone", "date", `USING "c"::timestamp without time zone`, true},
+		{PostgreSQL, PostgreSQL, "timestamp with time zone", "date", "timestamp with time zone", `USING "c"::date`, false},
 		{PostgreSQL, PostgreSQL, "integer[]", "bigint[]", "integer[]", "TYPE bigint[]", false},
 		{PostgreSQL, PostgreSQL, "text", "jsonb", "text", `USING "c"::jsonb`, false},
 		{PostgreSQL, PostgreSQL, "inet", "inet", "inet not null", "DROP NOT NULL", false},

@@ -175,3 +175,13 @@ func (t *Table) HasNumbers(name string) bool {
 	c := t.Dialect.capacityOf(*column)
 	return !c.array && (c.family == integer || c.family == decimal || c.family == float)
 }
+
+// HasDates reports whether the table has a column with some name and a type of single dates.
+func (t *Table) HasDates(name string) bool {
+	column := t.Column(name)
+	if column == nil {
+		return false
+	}
+	c := t.Dialect.capacityOf(*column)
+	return !c.array && c.family == date
+}
