@@ -249,7 +249,8 @@ func (c *changes) examine(ctx context.Context, table *relation, again bool) (now
 		return now, v, fmt.Errorf("table %s was swapped while the spout connected", table.listed)
 	}
 	awaitsAllRows := was != nil && c.untouched(table) && !c.source.Reloads.Refreshes(table.name)
-	if again || was == nil || awaitsAllRows || c.source.Reloads.ReadsBacklog(table.name) {
+	getsSweep := again || c.source.Reloads.ReadsBacklog(table.name)
+	if getsSweep || was == nil || awaitsAllRows {
 		v.remedy = accept
 	} else if v, err = c.judge(ctx, table, was, &now); err != nil {
 		return now, v, err

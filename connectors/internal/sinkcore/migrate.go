@@ -308,7 +308,8 @@ func (s *Changes) dropFormerTexts(c *Change) {
 		_, err := strconv.ParseFloat(text, 64)
 		isNoNumber := source.HasNumbers(name) && errors.Is(err, strconv.ErrSyntax)
 		isNoDate := source.HasDates(name) && strings.Contains(text, ":")
-		if isFormer := isText && (isNoNumber || isNoDate); !isFormer || slices.Contains(source.Key, name) {
+		isFormer := isText && (isNoNumber || isNoDate)
+		if !isFormer || slices.Contains(source.Key, name) {
 			columns, values = append(columns, name), append(values, c.Values[i])
 		}
 	}

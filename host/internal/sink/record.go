@@ -163,7 +163,8 @@ func (o *Outbox) Compare(writer string, r gstorm.Record) (warning string, err er
 	s := o.sender(writer)
 	before := s.history
 	getsSnapshots := o.snapshots != "" && o.snapshots != s.snapshots
-	isRestored := (o.corrected || getsSnapshots) && !s.compared && r.Number < s.recorded
+	getsRowsAgain := o.corrected || getsSnapshots
+	isRestored := getsRowsAgain && !s.compared && r.Number < s.recorded
 	if isRestored {
 		s.recorded = r.Number
 	}
