@@ -281,7 +281,10 @@ func (c *changes) readRows(ctx context.Context, e *replication.RowsEvent) error 
 			what.old, err = l.record(ctx, rows[0])
 		}
 		if err == nil && c.readsBacklog() && c.lacksKey(what.row) {
-			capture.LogSkipped(c.task, fmt.Sprintf("changes of table %s lack its key", t))
+			if !c.hasSkippedKeyless {
+				capture.LogSkipped(c.task, fmt.Sprintf("changes of table %s lack its key", t))
+			}
+			c.hasSkippedKeyless = true
 			return nil
 		}
 		if err == nil {

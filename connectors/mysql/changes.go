@@ -50,7 +50,8 @@ type changes struct {
 	unlogged       string // the setting by which the server would not log what it replicates; "": it does
 	replicaChecked time.Time
 
-	acceptsGaps bool // until it is loaded, see capture.Policy.Skips
+	acceptsGaps       bool // until it is loaded, see capture.Policy.Skips
+	hasSkippedKeyless bool // the log has said that the backlog has changes without the key
 
 	opened      bool     // the offset to resume from is known
 	marked      bool     // Receive has said where it begins

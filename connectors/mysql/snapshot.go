@@ -11,6 +11,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 )
 
 // A snapshot reads the tables in the order of their keys, in one transaction whose position in the binlog is known. After a restart it resumes
@@ -89,7 +90,7 @@ func (c *changes) inSnapshot(ctx context.Context, t *table, transaction position
 }
 
 func (c *changes) keyChanged(t *table) error {
-	return broker.Permanent(fmt.Errorf("the primary key of table %s has changed during its snapshot: start with --resnapshot %s", t, c.listed[t]))
+	return broker.Permanent(fmt.Errorf("the primary key of table %s has changed during its snapshot: start with %s", t, snapshotflag.Flags(c.listed[t])))
 }
 
 // sortable returns the SQL for each part of a key.

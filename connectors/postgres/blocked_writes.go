@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/postgres/internal/slots"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 )
 
 // A publication can make the server refuse the application's updates and deletes. This file finds such tables, and withdraws them.
@@ -129,5 +130,5 @@ func (c *changes) withdraw(ctx context.Context, table *relation, stop error) err
 	if err := exec(ctx, c.db, "ALTER PUBLICATION "+quote(c.slot)+" DROP TABLE "+table.name); err != nil {
 		return fmt.Errorf("%w; removing the table from the publication has failed: %w", stop, err)
 	}
-	return broker.Permanent(fmt.Errorf("%w. To unblock the table's updates and deletes, the spout has removed it from its publication: fix the table, and start with --resnapshot %s", stop, table.listed))
+	return broker.Permanent(fmt.Errorf("%w. To unblock the table's updates and deletes, the spout has removed it from its publication: fix the table, and start with %s", stop, snapshotflag.Flags(table.listed)))
 }

@@ -220,6 +220,20 @@ func TestWhatACopyHasLostIsOnlyCreatedWithItsRows(t *testing.T) {
 				s.copy.restart("orders")
 			}
 			s.until(s.difference)
+
+			s.copy.kill()
+			text, err := os.ReadFile(s.copy.file)
+			must(t, err)
+			must(t, os.WriteFile(s.copy.file, []byte(strings.Replace(string(text), "{table}", "new_{table}", 1)), 0o600))
+			s.order()
+			s.copy.start(false)
+			s.untilLogged("the copy has no table new_")
+			s.copy.restart("orders", "customers")
+			want := s.query(s.source, "SELECT COUNT(*) FROM orders")
+			s.until(func() string {
+				got, err := s.target.query("SELECT COUNT(*) FROM new_orders")
+				return map[bool]string{false: fmt.Sprint("the new table has ", got, err)}[slices.Equal(got, want)]
+			})
 		})
 	}
 }

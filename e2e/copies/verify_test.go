@@ -78,6 +78,10 @@ func TestARestoredCopyIsRepairedInPlace(t *testing.T) {
 			}
 			s.run(s.target, restore)
 			refuse(repair...) // as when a worker restarts: the request takes no more snapshots
+			s.run(s.target, "UPDATE orders SET note = 'later'; DELETE FROM orders WHERE id = 2")
+			if report, err := s.copy.verify(); err == nil || !strings.Contains(report, "0 different") {
+				t.Errorf("a restored copy with equal rows still needs its repair: %v\n%s", err, report)
+			}
 		})
 	}
 }

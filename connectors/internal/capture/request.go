@@ -5,11 +5,10 @@
 package capture
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 )
 
 // keptRequests is the number of IDs in an offset. One is not enough, because a rollback brings back the request of an older version.
@@ -24,9 +23,7 @@ type Request struct {
 // Requested returns the request for a spout whose option tables is listed. done are the IDs in its offset (Request.Record).
 // The result is zero if the flag names none of the tables, or if the spout has acted on it before.
 func Requested(task *gstorm.TaskContext, listed, done []string) Request {
-	named, _, _ := task.Config.Strings(gstorm.Resnapshot) // the configuration was validated
-	id, _ := task.Config[gstorm.ResnapshotID].(string)
-	id = cmp.Or(id, strings.Join(named, ","))
+	named, id := snapshotflag.Requested(task.Config)
 	tables := slices.DeleteFunc(slices.Clone(listed), func(table string) bool { return !slices.Contains(named, table) })
 	if len(tables) == 0 || slices.Contains(done, id) {
 		return Request{}

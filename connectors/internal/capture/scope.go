@@ -6,8 +6,8 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 	"github.com/gstorm/gstorm/internal/model/typed"
-	"github.com/gstorm/gstorm/internal/sys/shellword"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
@@ -33,7 +33,7 @@ func (s Scope) Next(task *gstorm.TaskContext, v catalog.Values, resnapshot []str
 	}
 	widensCopy := s.widens(v) && !FeedsTable(v) // the edit of a query is checked instead
 	for _, table := range without(next.Tables, resnapshot) {
-		fix := slog.String("fix", "--resnapshot "+shellword.Quote(table))
+		fix := slog.String("fix", snapshotflag.Flags(table))
 		switch {
 		case slices.Contains(s.Former, table):
 			task.Logger.Warn("the table is captured again, and a copy keeps the rows that were deleted in between", slog.String("table", table), fix)

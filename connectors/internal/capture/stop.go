@@ -9,7 +9,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/internal/model/history"
-	"github.com/gstorm/gstorm/internal/sys/shellword"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 )
 
 // Stop returns the permanent error of a spout whose changes no longer add up to the content of tables. It names them, the cause, and both ways to
@@ -21,12 +21,8 @@ func Stop(task *gstorm.TaskContext, cause string, tables ...string) error {
 		task.Logger.Warn("change capture continues because of --accept-loss, and a copy may differ from its source", slog.String("tables", names), slog.String("cause", cause))
 		return nil
 	}
-	flags := make([]string, len(tables))
-	for i, table := range tables {
-		flags[i] = "--resnapshot " + shellword.Quote(table)
-	}
 	return broker.Permanent(&history.StoppedError{Cause: fmt.Errorf("change capture of %s has stopped: %s. Start with %s to take a new snapshot, or with --accept-loss to continue without one",
-		names, cause, strings.Join(flags, " "))})
+		names, cause, snapshotflag.Flags(tables...))})
 }
 
 // NamesPartitions reports whether tuples with some metadata can tell the truncate of a partition from that of its table.

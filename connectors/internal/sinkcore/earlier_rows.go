@@ -7,7 +7,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
 	"github.com/gstorm/gstorm/connectors/internal/tableschema"
-	"github.com/gstorm/gstorm/internal/sys/shellword"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 )
 
 // A table or column that the sink creates has only the rows that follow. This file has it wait for a new snapshot unless those are all rows,
@@ -41,7 +41,7 @@ func (w *databaseWriter) checkEarlierRows(m *migration, a announcement, target t
 	if mayCreate || !w.changes.values.Bool(migrateOption) {
 		return nil
 	}
-	fix := "start the job with --resnapshot " + shellword.Quote(source.Listed)
+	fix := "start the job with " + snapshotflag.Flags(source.Listed)
 	if len(target.Columns) == 0 {
 		return fmt.Errorf("the copy has no table %s, and the spout has emitted its rows before: %s, and the sink creates and fills it", m.name, fix)
 	}

@@ -167,21 +167,16 @@ func (t *Table) HasReplacedKey(previous *Table, key []string) bool {
 }
 
 // HasNumbers reports whether the table has a column with some name and a type of single numbers.
-func (t *Table) HasNumbers(name string) bool {
-	column := t.Column(name)
-	if column == nil {
-		return false
-	}
-	c := t.Dialect.capacityOf(*column)
-	return !c.array && (c.family == integer || c.family == decimal || c.family == float)
-}
+func (t *Table) HasNumbers(name string) bool { return t.hasScalars(name, integer, decimal, float) }
 
 // HasDates reports whether the table has a column with some name and a type of single dates.
-func (t *Table) HasDates(name string) bool {
+func (t *Table) HasDates(name string) bool { return t.hasScalars(name, date) }
+
+func (t *Table) hasScalars(name string, families ...family) bool {
 	column := t.Column(name)
 	if column == nil {
 		return false
 	}
 	c := t.Dialect.capacityOf(*column)
-	return !c.array && c.family == date
+	return !c.array && slices.Contains(families, c.family)
 }

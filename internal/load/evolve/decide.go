@@ -325,7 +325,7 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 			warning += ", and " + rebuildChoice(n.ID) + " computes it again"
 		}
 		d.Warnings = append(d.Warnings, warning)
-	case o.Kind == spoutKind && o.Target != n.Target && !o.assumed && n.of.CapturedTables() == nil: // change capture checks its server and tables
+	case o.hasOtherSourceThan(n):
 		d.Warnings = append(d.Warnings, fmt.Sprintf("spout %s had the source %s and has %s now: what it has no offsets for is read as new input", n.ID, secrets.URL(o.Target), secrets.URL(n.Target)))
 	case o.Upstream != n.Upstream:
 		row.Details += ", after other steps than before"
@@ -333,6 +333,12 @@ func (d *deciding) keep(o *part, name, to string, row Row) route {
 	row.Plan = IsKept
 	d.fill(row, n, to)
 	return route{n.ID, to, true}
+}
+
+// hasOtherSourceThan reports whether a stored spout has read another source than its successor, which would not notice that.
+func (d *part) hasOtherSourceThan(next *part) bool {
+	checksItsSource := next.of.CapturedTables() != nil
+	return d.Kind == spoutKind && !d.assumed && d.Target != next.Target && !checksItsSource
 }
 
 func (d *deciding) refuseChange(o, n *part, from ref, s size, differs *difference) {

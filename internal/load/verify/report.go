@@ -60,9 +60,12 @@ func (o *Output) Differs() bool {
 	return slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Differs() })
 }
 
-// IsEqual reports whether the job has a table, and all were compared and found equal.
+// IsEqual reports whether the job has a table, and all were compared and found equal. A restored target needs its repair even with equal rows.
 func (r *Report) IsEqual() bool {
-	isDoubtful := func(o *Output) bool { return o.Differs() || o.Skipped != "" || o.IsTable && o.NotCompared != "" }
+	isDoubtful := func(o *Output) bool {
+		isUncompared := o.Skipped != "" || o.IsTable && o.NotCompared != ""
+		return o.Differs() || o.isRestored || isUncompared
+	}
 	return slices.ContainsFunc(r.Outputs, func(o *Output) bool { return o.IsTable }) && !slices.ContainsFunc(r.Outputs, isDoubtful)
 }
 

@@ -1,13 +1,13 @@
 package plan
 
 import (
-	"cmp"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -116,10 +116,7 @@ func (p *Plan) ResnapshotFlags(spout *Component) string {
 	if options["start"] != "first" || options[rowkind.NewSnapshotOption] != nil || !slices.ContainsFunc(p.Components, countsRows) {
 		return ""
 	}
-	var flags []string
-	for _, table := range Names(options["tables"]) {
-		flags = append(flags, "--resnapshot "+table)
-	}
+	flags := []string{snapshotflag.Flags(Names(options["tables"])...)}
 	for _, c := range p.Components {
 		if countsRows(c) {
 			flags = append(flags, "--rebuild "+p.RebuildName(c.ID))
@@ -139,7 +136,7 @@ func (p *Plan) ResnapshotFlagsOfServer(spout *Component) string {
 	if containsAll(spout.CapturedTables(), tables) {
 		return ""
 	}
-	return "--resnapshot " + strings.Join(slices.Compact(slices.Sorted(slices.Values(tables))), " --resnapshot ")
+	return snapshotflag.Flags(slices.Compact(slices.Sorted(slices.Values(tables)))...)
 }
 
 // CopiedSpout returns the change spout whose tuples a sink applies as they are, after at most some filters; nil: the sink is no such copy.
@@ -163,12 +160,11 @@ func (p *Plan) SnapshotsFor(sink *Component) string {
 	if spout == nil || spout.Implementation.Options[rowkind.NewSnapshotOption] == rowkind.NoSnapshot {
 		return ""
 	}
-	named := Names(spout.Config[gstorm.Resnapshot])
+	named, id := snapshotflag.Requested(spout.Config)
 	if !containsAll(named, spout.CapturedTables()) {
 		return ""
 	}
-	id, _ := spout.Config[gstorm.ResnapshotID].(string)
-	return cmp.Or(id, strings.Join(named, ","))
+	return id
 }
 
 func (c *Component) isBuiltinWithState() bool {
