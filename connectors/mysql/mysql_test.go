@@ -279,7 +279,7 @@ func testMistakes(t *testing.T, s *server) {
 	s.run(t, "CREATE TABLE plain (id int, text text); CREATE TABLE old (id int PRIMARY KEY) ENGINE = MyISAM; CREATE VIEW seen AS SELECT * FROM plain")
 	wrong := strings.Replace(at(s.Address), connectortest.Secret, connectortest.WrongSecret, 1)
 	for want, options := range map[string][]any{
-		"Access denied": {"url", wrong}, "plian' doesn't exist": {"tables", "plian"}, "needs a primary key": {}, "MyISAM": {"tables", "old"}, "VIEW": {"tables", "seen"},
+		"Access denied": {"url", wrong}, "plian' doesn't exist": {"tables", "plian"}, "change the option tables": {"tables", "gone"}, "needs a primary key": {}, "MyISAM": {"tables", "old"}, "VIEW": {"tables", "seen"},
 		"Unknown database": {"url", at(s.Address) + "le"},
 	} {
 		connectortest.SpoutFails(t, s.spout(t, append([]any{"tables", "plain", "start", "first"}, options...)...), want)

@@ -9,9 +9,12 @@ import (
 	"strings"
 	"time"
 
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
 	past "github.com/gstorm/gstorm/internal/model/history"
+	"github.com/gstorm/gstorm/internal/model/snapshotflag"
 )
 
 // describeTables reads the tables of the option from the catalog, and orders them parents first. It returns those that each one references.
@@ -19,6 +22,9 @@ func (c *changes) describeTables(ctx context.Context) (parents map[*table][]*tab
 	c.tables, c.listed, c.referenced = nil, map[*table]string{}, map[*table]bool{}
 	for _, name := range c.values.Texts("tables") {
 		t, err := describe(ctx, c.db, c.db.nameOf(name))
+		if code(err) == protocol.ER_NO_SUCH_TABLE {
+			return nil, fmt.Errorf("%w. If it was dropped or renamed, change the option tables, or create it and start with %s or --accept-loss", err, snapshotflag.Flags(name))
+		}
 		if err == nil {
 			err = c.checkTable(ctx, t)
 		}
@@ -128,6 +134,8 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 		name, renewed := t.String(), slices.Contains(again, t)
 		if isSuccessor || slices.Contains(renamed, t) {
 			capture.LogReload(c.task, c.listed[t], "the spout has read another table before")
+		} else if renewed && len(named) == 0 {
+			capture.LogReload(c.task, c.listed[t], "it references a table that was renamed")
 		} else if renewed {
 			c.task.Logger.Info("the table gets a new snapshot, because --resnapshot names it, a table that it references, or one of the same name", "table", c.listed[t])
 		} else if source.Scope.WidensTable(c.values) && policy.Automatic && len(c.segments(t)) > 0 {

@@ -74,6 +74,9 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.late.Open(task)
 	b.openFigures()
 	b.keyTypes = keyTypes{log: task.Logger, first: make([][]any, len(b.sides)), unseen: len(b.sides)}
+	if task.Logger != nil {
+		b.join.onBackdated = b.warnOfBackdated
+	}
 	b.first = task.Index == 0
 	return nil
 }

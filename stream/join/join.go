@@ -75,7 +75,8 @@ type Join struct {
 	operations     []int // by side: the place of the field that marks a delete, or -1; nil: no side has one
 	newestOfTables int64 // the highest time at which a row of a table is due
 
-	onMiss func(key string) // is called for a row that is dropped because a table lacks its key; may be nil
+	onMiss      func(key string) // is called for a row that is dropped because a table lacks its key; may be nil
+	onBackdated func(key string) // is called for a row of a table that is valid from a time that the join has passed; may be nil
 
 	spilled *spilled // nil: rows stay in memory
 	runs
@@ -122,6 +123,8 @@ func (j *Join) AddMarked(side int, key string, at, watermark int64, values []any
 		heap.Push(&j.waiting, r)
 	} else if !j.replace(r) {
 		return false
+	} else if isInTime := at >= watermark; isInTime && j.onBackdated != nil {
+		j.onBackdated(key)
 	}
 	if j.saving {
 		j.change(r)

@@ -37,6 +37,12 @@ func (b *bolt) warnOfMiss(key string) {
 	b.keyTypes.log.Warn(eventtime.MissWarning, "key", key)
 }
 
+func (b *bolt) warnOfBackdated(key string) {
+	if b.join.onBackdated = nil; !b.join.looksUp {
+		b.keyTypes.log.Warn(eventtime.BackdatedWarning, "key", key)
+	}
+}
+
 // placesOfOperation returns Join.operations.
 func (b *bolt) placesOfOperation() (places []int) {
 	for side, name := range b.sides {

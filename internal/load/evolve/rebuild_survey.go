@@ -238,6 +238,8 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ". --since " + p.firstSince(missing.until) + ", or a later time, leaves the rows before it as they are"
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
+	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
+		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
 }

@@ -153,8 +153,8 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		isEqual := output.Tables != nil && !output.Differs()
 		switch {
 		case !isEqual || !v.hasOpenWindows(output.id) || !slices.ContainsFunc(v.plan.Calls(), isShared):
-		case seemEditedByHand(differing) && (v.plan.HasGaps() || v.plan.ReachesBeforeRange(output.id)): // its state may have what the rebuild would not give
-			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are, because at most one row has other values. If you have edited the code that leads to this table, add --rebuild %s yourself", output.Name))
+		case v.plan.HasGaps() && seemEditedByHand(differing): // its state may have what the rebuild would not give
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are, because only one row differs, and the history has gaps. If you have edited the code that leads to this table, add --rebuild %s yourself", output.Name))
 		default:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
 			others = append(others, output)
@@ -163,12 +163,12 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 	return others
 }
 
-// seemEditedByHand reports whether some outputs have too few rows with other values for an edit of the code to be the likely cause.
+// seemEditedByHand reports whether some outputs have too few differences for an edit of the code to be the likely cause.
 func seemEditedByHand(outputs []*Output) bool {
 	var different int64
 	for _, output := range outputs {
 		for _, table := range output.Tables {
-			different += table.Different
+			different += table.Missing + table.Extra + table.Different
 		}
 	}
 	return different <= 1

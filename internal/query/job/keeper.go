@@ -67,6 +67,9 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	if k.isOfFlow && k.log != nil {
 		k.plan.Context.OnFirstMiss = func(key value.Row) { k.log.Warn(eventtime.MissWarning, "key", fmt.Sprint(key)) }
 	}
+	if k.log != nil {
+		k.plan.Context.OnFirstBackdated = func(key value.Row) { k.log.Warn(eventtime.BackdatedWarning, "key", fmt.Sprint(key)) }
+	}
 	k.latest = time.UnixMilli(1)
 	return k.query.Open(ctx, task)
 }

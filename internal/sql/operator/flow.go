@@ -71,6 +71,8 @@ type Context struct {
 	Budget *budget.Budget
 	// OnFirstMiss is called with the key of the first row that a lookup of current rows drops; it may be nil.
 	OnFirstMiss func(key value.Row)
+	// OnFirstBackdated is called with the key of the first version that a temporal join gets after it has passed its time; it may be nil.
+	OnFirstBackdated func(key value.Row)
 
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them

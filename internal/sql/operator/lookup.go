@@ -75,6 +75,7 @@ func (l *Lookup) keep(c *Context, change Change) {
 	case change.Sign > 0:
 		at := timeAt(change.Row, l.Times[1])
 		if c.owns(key, len(l.Keys[1])) {
+			l.reportBackdated(c, key, at, change.Row)
 			l.addVersion(key, at, 1, change.Row)
 		}
 		if l.Latest != nil && at > l.latest() {
@@ -83,6 +84,27 @@ func (l *Lookup) keep(c *Context, change Change) {
 	case l.Latest != nil: // other retractions of a version say nothing about the past
 		l.delete(key, change.Row)
 	}
+}
+
+// reportBackdated calls Context.OnFirstBackdated for a new version, if left rows of its time may have been joined.
+func (l *Lookup) reportBackdated(c *Context, key string, at int64, row value.Row) {
+	report := c.OnFirstBackdated
+	if report == nil || at >= l.Clock.Reached(c) {
+		return
+	}
+	if _, former := l.Rows.Last(key, timeKey(at)); former != nil && rowKey(former[1].([]any)) == rowKey(row) {
+		return
+	}
+	c.OnFirstBackdated = nil
+	report(l.exportedKey(1, row))
+}
+
+// exportedKey returns the key of a row for a message.
+func (l *Lookup) exportedKey(side int, row value.Row) (key value.Row) {
+	for _, part := range l.Keys[side] {
+		key = append(key, value.Export(part(row)))
+	}
+	return key
 }
 
 func (l *Lookup) addVersion(key string, at, count int64, row value.Row) {
@@ -139,11 +161,7 @@ func (l *Lookup) join(c *Context, row value.Row) (result []Change) {
 	}
 	if report := c.OnFirstMiss; result == nil && !l.Versioned && report != nil {
 		c.OnFirstMiss = nil
-		var key value.Row
-		for _, part := range l.Keys[0] {
-			key = append(key, value.Export(part(row)))
-		}
-		report(key)
+		report(l.exportedKey(0, row))
 	}
 	return result
 }

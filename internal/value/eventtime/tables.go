@@ -28,3 +28,7 @@ type TableBolt interface {
 // MissWarning is for the first tuple that a flow's lookup in a changing table drops. Which ones it drops depends on timing.
 const MissWarning = "the lookup drops a tuple, because its table has no row with that key now. The row may be deleted already, or still be on its way " +
 	"through the source or a function. To keep such tuples, give the join the option left, and call functions after it"
+
+// BackdatedWarning is for the first version of a temporal join's table that arrives after the join has passed the time from which it is valid.
+const BackdatedWarning = "a row of the table is valid from a time that the temporal join has passed, so the results since then were computed without it. " +
+	"gstorm verify shows which differ, and prints the --rebuild that corrects them"
