@@ -9,7 +9,7 @@ FUZZTIME ?= 60s
 FUZZ ?= multilang:FuzzReader multilang:FuzzCanonical multilang:FuzzPacked internal/value/packed:FuzzRow internal/value/jsontext:FuzzDecode internal/value/eventtime:FuzzISO multilang/msgpack:FuzzReader multilang/msgpack:FuzzRoundTrip \
 	host/transfer:FuzzReadBatch host/transfer:FuzzReadUpdates host/transfer:FuzzReadFrame cluster/fsm:FuzzDecode cluster/consensus:FuzzDecodeLog cluster/blob:FuzzUnpack \
 	cluster/identity:FuzzParseKeys cluster/identity:FuzzParseTokens cluster/settings:FuzzLoad cluster/deploy:FuzzRead cluster/logs:FuzzLine cluster/logs:FuzzRecord \
-	host:FuzzSession host/route:FuzzHash state:FuzzKey state/disk:FuzzRead .:FuzzReadTopology .:FuzzDecodeValues adapters/flux:FuzzLoad connectors/line:FuzzSplitter connectors/line:FuzzRecords internal/sys/textfile:FuzzText stream/sql:FuzzQueries internal/query/job:FuzzScript
+	host:FuzzSession host/route:FuzzHash state:FuzzKey state/disk:FuzzRead internal/value/entrykey:FuzzOnlyWhatAppendWritesIsParsed .:FuzzReadTopology .:FuzzDecodeValues adapters/flux:FuzzLoad connectors/line:FuzzSplitter connectors/line:FuzzRecords internal/sys/textfile:FuzzText stream/sql:FuzzQueries internal/query/job:FuzzScript
 SOAK ?= 1h
 CHAOS ?= 1h
 

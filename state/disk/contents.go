@@ -17,7 +17,8 @@ import (
 type contents struct {
 	folder    folder
 	topology  string
-	base      *part      // nil: the state was empty at first
+	base      *part      // nil: the state was empty at first, or has tables
+	tables    []*table   // in the order of their commits
 	logs      []*part    // in the order of their commits
 	obsolete  []string   // other files, which a crash has left behind
 	committed *committed // nil: an earlier version or Link has written the files
@@ -69,37 +70,65 @@ func openContents(f folder) (*contents, error) {
 	if err != nil {
 		return nil, errors.Join(err, c.close())
 	}
-	for _, name := range names {
-		if number, suffix, ok := split(name); ok && suffix == baseSuffix {
-			c.number = max(c.number, number)
-		}
-	}
-	for _, name := range names {
-		number, _, ok := split(strings.TrimSuffix(name, newSuffix))
-		if !ok {
-			continue
-		}
-		if strings.HasSuffix(name, newSuffix) || number < c.number {
-			c.obsolete = append(c.obsolete, name)
-		} else if err := c.open(name); err != nil {
+	files := layoutOf(names)
+	c.number, c.obsolete = files.number, files.obsolete
+	for _, name := range files.needed() {
+		if err := c.open(name); err != nil {
 			return nil, errors.Join(err, c.close())
 		}
 	}
-	slices.SortFunc(c.logs, func(a, b *part) int { return cmp.Compare(a.number, b.number) })
 	c.dropEmpty()
 	return c, nil
 }
 
-// format returns the highest format of the files.
+// parts returns all files, in the order of their commits.
+func (c *contents) parts() (all []*part) {
+	if c.base != nil {
+		all = append(all, c.base)
+	}
+	for _, t := range c.tables {
+		all = append(all, t.part)
+	}
+	return append(all, c.logs...)
+}
+
+// format returns the format that a copy of the values needs.
 func (c *contents) format() int {
 	format := 1
+	for _, p := range c.parts() {
+		format = max(format, p.format)
+	}
+	return min(format, state.NewestFormat)
+}
+
+// olderNumber returns the last commit of the base or the tables; 0: there are none.
+func (c *contents) olderNumber() uint64 {
 	if c.base != nil {
-		format = c.base.format
+		return c.base.number
 	}
+	if len(c.tables) > 0 {
+		return c.tables[len(c.tables)-1].number
+	}
+	return 0
+}
+
+// olderBytes returns the size of the base or the tables.
+func (c *contents) olderBytes() (size int64) {
+	if c.base != nil {
+		size = c.base.size
+	}
+	for _, t := range c.tables {
+		size += t.size
+	}
+	return size
+}
+
+// logBytes returns the size of the records in the logs.
+func (c *contents) logBytes() (size int64) {
 	for _, log := range c.logs {
-		format = max(format, log.format)
+		size += log.size - log.begin
 	}
-	return format
+	return size
 }
 
 // dropEmpty leaves out logs without a record, except for the first. The one before may have got the commits that belong behind them: if
@@ -120,7 +149,13 @@ func (c *contents) open(name string) error {
 	if err != nil {
 		return err
 	}
-	if strings.HasSuffix(name, baseSuffix) {
+	if from, _, isTable := splitTable(name); isTable {
+		t, err := openTable(p, c.folder.path(name), from, nil)
+		if err != nil {
+			return errors.Join(err, p.Close())
+		}
+		c.tables = append(c.tables, t)
+	} else if strings.HasSuffix(name, baseSuffix) {
 		c.base = p
 	} else {
 		c.logs = append(c.logs, p)
@@ -135,11 +170,8 @@ func (c *contents) open(name string) error {
 // remove removes the files. If that fails, Open does it the next time.
 func (c *contents) remove() {
 	_ = c.close()
-	for _, log := range c.logs {
-		_ = c.folder.remove(log.name)
-	}
-	if c.base != nil {
-		_ = c.folder.remove(c.base.name)
+	for _, p := range slices.Backward(c.parts()) {
+		_ = c.folder.remove(p.name)
 	}
 }
 
@@ -147,6 +179,9 @@ func (c *contents) close() error {
 	var all error
 	if c.base != nil {
 		all = c.base.Close()
+	}
+	for _, t := range c.tables {
+		all = errors.Join(all, t.Close())
 	}
 	for _, log := range c.logs {
 		all = errors.Join(all, log.Close())
@@ -157,7 +192,7 @@ func (c *contents) close() error {
 	return all
 }
 
-// missingError says that there is no record of the commit that a log follows.
+// missingError says that there is no record of the commit that a log or table follows.
 type missingError struct{ number uint64 }
 
 func (e *missingError) Error() string {
@@ -166,10 +201,10 @@ func (e *missingError) Error() string {
 
 // index reads the logs. It finds the last commit. A commit that a crash has cut is not counted.
 func (c *contents) index() error {
-	c.number = 0
-	if c.base != nil {
-		c.number = c.base.number
+	if len(c.tables) > 0 && c.tables[0].from > 0 {
+		return c.tables[0].damaged(&missingError{c.tables[0].from})
 	}
+	c.number = c.olderNumber()
 	c.before = c.number
 	for i, log := range c.logs {
 		if log.number != c.number {
@@ -235,11 +270,9 @@ func (c *contents) each(f func(*state.Change) error) error {
 		change.Key = string(key)
 		return f(change)
 	}
-	if c.base != nil {
-		n = c.superseded.inLogs
-		if err := c.scanBase(current); err != nil {
-			return err
-		}
+	n = c.superseded.inLogs
+	if err := c.scanOlder(current); err != nil {
+		return err
 	}
 	n = 0
 	for _, log := range c.logs {
@@ -248,6 +281,14 @@ func (c *contents) each(f func(*state.Change) error) error {
 		}
 	}
 	return nil
+}
+
+// scanOlder calls f for each value in the base or the tables.
+func (c *contents) scanOlder(f func(*state.Change, []byte) error) error {
+	if c.base != nil {
+		return c.scanBase(f)
+	}
+	return scanTables(c.tables, &decoder{keepsValues: c.buffer == nil}, f, nil)
 }
 
 // scanBase calls f for each change in the base.

@@ -183,7 +183,7 @@ func read(dir string, b *buffer, f func(*contents) error) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, files.close()) }()
-	if files.base == nil && len(files.logs) == 0 {
+	if len(files.parts()) == 0 {
 		return fmt.Errorf("there is no state in %s", dir)
 	}
 	return f(files)

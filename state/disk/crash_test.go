@@ -89,7 +89,8 @@ func (f *memory) afterCrash() []byte {
 		return left
 	}
 	same := 0
-	for same < min(len(f.data), len(f.synced)) && f.data[same] == f.synced[same] {
+	isFormat := func() bool { return same == len(firstWord) } // it is overwritten in place, which cuts nothing after it
+	for same < min(len(f.data), len(f.synced)) && (f.data[same] == f.synced[same] || isFormat()) {
 		same++
 	}
 	from := f.data
@@ -107,7 +108,7 @@ func (f *memory) afterCrash() []byte {
 func (m *machine) path(name string) string { return name }
 func (m *machine) close() error            { return nil }
 
-func (m *machine) scratch() (file, error) { return nil, syscall.ENOSPC }
+func (m *machine) scratch() (file, error) { return &memory{on: m}, m.step() }
 
 func (m *machine) names() (names []string, err error) {
 	for name := range m.files {
@@ -221,7 +222,7 @@ func name(c *state.Change) string {
 	return c.Component + " " + c.State + " " + c.Key
 }
 
-// TestNoCommitIsLost lives through histories with commits, crashes at any moment, full and faulty disks, and bases that are made meanwhile.
+// TestNoCommitIsLost lives through histories with commits, crashes at any moment, full and faulty disks, and bases and tables that are made meanwhile.
 // Every time the state must be that of the last commit that has returned nil, or of one that was tried after it.
 func TestNoCommitIsLost(t *testing.T) {
 	for seed := range seed.Range(cases.Of(*histories)) {
@@ -235,9 +236,9 @@ func live(t *testing.T, random *rand.Rand) {
 	m := newMachine(random)
 	h := history{last: snapshot{values: map[string]string{}}}
 	for range 4 {
-		m.steps, m.room, m.faults = random.IntN(150), 1<<30, random.IntN(3) == 0
+		m.steps, m.room, m.faults = random.IntN(250), 1<<30, random.IntN(3) == 0
 		if random.IntN(3) == 0 {
-			m.room = random.IntN(2000)
+			m.room = random.IntN(6000)
 		}
 		work(t, m, &h)
 		m = m.reboot()
@@ -270,13 +271,20 @@ func work(t *testing.T, m *machine, h *history) {
 		jobs = nil
 	}
 	*h = history{last: check(t, s, h)}
+	sorts := m.random.IntN(3) > 0
+	if sorts {
+		s.large, s.sortedLog, s.smallSection, s.leastMemory = m.random.Int64N(400), m.random.Int64N(600), 0, 1+m.random.Int64N(2000)
+		checkSections(t, s, h.last.values)
+	}
 	for range m.random.IntN(40) {
 		switch m.random.IntN(8) {
 		case 0:
 			run()
 		case 1:
 			run()
-			check(t, s, h)
+			if found := check(t, s, h); sorts && h.possible == nil {
+				checkSections(t, s, found.values)
+			}
 		case 2:
 			m.room += m.random.IntN(2000)
 		default:
@@ -299,6 +307,9 @@ func commit(random *rand.Rand, s *Store, h *history) {
 		c := state.Change{Component: []string{"a", "b"}[random.IntN(2)], State: []string{"", "n"}[random.IntN(2)], Key: strconv.Itoa(random.IntN(12))}
 		if random.IntN(4) > 0 {
 			c.Value = json.RawMessage(strconv.Itoa(random.IntN(1000)) + strings.Repeat("0", random.IntN(60)))
+		}
+		if random.IntN(2) == 0 {
+			c = randomOfQuery(random)
 		}
 		changes = append(changes, c)
 		if delete(next.values, name(&c)); c.Value != nil {

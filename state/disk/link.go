@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/gstorm/gstorm/internal/sys/durable"
@@ -18,7 +19,7 @@ const endSuffix = ".end"
 
 // Link makes a directory that has the state of another one as of a commit, under another name, and takes no further commits. The two
 // share their files by hard links, so the time does not depend on the size, unless the file system has none. A process may use the
-// directory from meanwhile. The commit must be one that it has stored; Link fails if a base has replaced it by now.
+// directory from meanwhile. The commit must be one that it has stored; Link fails if a base or table has replaced it by now.
 func Link(from, to, name string, number uint64) error {
 	partial := to + newSuffix
 	err := linkFiles(from, partial, number)
@@ -46,21 +47,17 @@ func linkFiles(from, to string, number uint64) error {
 	if err != nil {
 		return err
 	}
-	base := uint64(0)
+	var names []string
 	for _, entry := range entries {
-		if n, suffix, ok := split(entry.Name()); ok && suffix == baseSuffix {
-			base = max(base, n)
-		}
+		names = append(names, entry.Name())
 	}
-	if base > number {
+	files := layoutOf(names)
+	if files.number > number {
 		return fmt.Errorf("%s no longer has checkpoint %d", from, number)
 	}
-	for _, entry := range entries {
-		n, suffix, ok := split(entry.Name())
-		if !ok || n < base || suffix == logSuffix && n >= number {
-			continue
-		}
-		if err := linkFile(filepath.Join(from, entry.Name()), filepath.Join(to, entry.Name())); err != nil {
+	files.logs = slices.DeleteFunc(files.logs, func(log string) bool { return numberOf(log) >= number })
+	for _, name := range files.needed() {
+		if err := linkFile(filepath.Join(from, name), filepath.Join(to, name)); err != nil {
 			return err
 		}
 	}

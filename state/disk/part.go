@@ -8,8 +8,6 @@ import (
 	"io"
 	"strconv"
 	"strings"
-
-	"github.com/gstorm/gstorm/state"
 )
 
 // firstWord is how every file begins. The format follows.
@@ -21,11 +19,11 @@ const (
 	newSuffix  = ".new" // behind the name of a file that is not complete yet
 )
 
-// part is an open file: a base or a log.
+// part is an open file: a base, a table or a log.
 type part struct {
 	file
 	name   string
-	number uint64 // the commit of a base, or the commit behind which a log begins
+	number uint64 // the last commit of a base or table, or the commit behind which a log begins
 	format int
 	begin  int64 // of the records
 	size   int64 // up to the end of the last valid record
@@ -43,11 +41,14 @@ func (e *FormatError) Error() string {
 	if e.Needs != "" {
 		needs = "gstorm " + e.Needs
 	}
-	return fmt.Sprintf("%s has format %s, but this gstorm reads formats 1 to %d: %s is needed", e.File, e.Format, state.NewestFormat, needs)
+	return fmt.Sprintf("%s has format %s, but this gstorm reads formats 1 to %d: %s is needed", e.File, e.Format, tableFormat, needs)
 }
 
-// split returns number and suffix of the name of a file. ok is false if it is not the name of a base or log.
+// split returns number and suffix of the name of a file. ok is false if it is not the name of a base, table or log.
 func split(name string) (number uint64, suffix string, ok bool) {
+	if _, to, isTable := splitTable(name); isTable {
+		return to, tableSuffix, true
+	}
 	digits, end, _ := strings.Cut(name, ".")
 	number, err := strconv.ParseUint(digits, 10, 64)
 	suffix = "." + end
@@ -94,7 +95,7 @@ func readLines(in *bufio.Reader, path string) (h header, length int64, err error
 		return h, 0, &DamagedError{path, nowhere, errors.New("it is not a file with gstorm's state")}
 	}
 	h.format, _ = strconv.Atoi(words[1])
-	if h.format > state.NewestFormat {
+	if h.format > tableFormat {
 		return h, 0, &FormatError{path, words[1], strings.Join(words[2:], " ")}
 	}
 	if h.format < 1 || first != firstWord+strconv.Itoa(h.format)+"\n" {

@@ -32,6 +32,11 @@ func TestOutputIsExactOrTheRunRefuses(t *testing.T) {
 	powercut.Holds(t, cases.Of(*powerCuts), jobHistory)
 }
 
+func TestOutputIsExactWithSortedState(t *testing.T) {
+	t.Parallel()
+	powercut.Holds(t, cases.Of(*powerCuts), func(d *powercut.Disk, root string, random *rand.Rand) error { return historyOf(d, root, random, true) })
+}
+
 func TestEverySyncIsNeeded(t *testing.T) {
 	cases.Slow(t, "ten seconds")
 	t.Parallel()
@@ -45,6 +50,7 @@ type job struct {
 	newSink    func() gstorm.Bolt
 	last       int
 	acked      int
+	sorts      bool
 	recorded   bool // a checkpoint knows of the sink's record
 	log        bytes.Buffer
 }
@@ -64,7 +70,11 @@ var fileSink = func() catalog.Definition {
 }()
 
 func jobHistory(d *powercut.Disk, root string, random *rand.Rand) error {
-	j := &job{random: random, state: filepath.Join(root, "a", "state"), out: filepath.Join(root, "b", "c", "out.txt"), last: 4 + random.IntN(20)}
+	return historyOf(d, root, random, false)
+}
+
+func historyOf(d *powercut.Disk, root string, random *rand.Rand, sorts bool) error {
+	j := &job{sorts: sorts, random: random, state: filepath.Join(root, "a", "state"), out: filepath.Join(root, "b", "c", "out.txt"), last: 4 + random.IntN(20)}
 	options := map[string]any{"path": j.out}
 	if random.IntN(2) == 0 {
 		options["max_bytes"] = 100
@@ -168,7 +178,13 @@ func (j *job) run() (err error) {
 	}()
 	store.small, store.few, store.start = int64(j.random.IntN(600)), 1, func(f func()) { compact = f }
 	var p progress
-	number, err := store.Load(func(c *state.Change) error { return json.Unmarshal(c.Value, &p) })
+	restore := func(c *state.Change) error { return json.Unmarshal(c.Value, &p) }
+	number, err := store.Load(restore)
+	if j.sorts && err == nil {
+		sortAlways(store)
+		store.sortedLog, store.leastMemory = store.small, 300
+		number, _, err = loadSections(store, restore)
+	}
 	if err != nil {
 		return err
 	}

@@ -11,31 +11,21 @@ import (
 	"github.com/gstorm/gstorm/state"
 )
 
-// smallLog is the size up to which a log is not made into a base, however small the base is.
-const smallLog = 1 << 20
-
-// Logs with fewer commits than fewCommits are not made into a base either, up to the size busyLog. Each commit replaces the outbox of a busy sink,
-// which would otherwise be copied each time.
-const fewCommits, busyLog = 64, 256 << 20
-
 // Store is the state of a topology in a folder. Only one goroutine may use it at a time.
 type Store struct {
 	files *contents // the last log gets the commits
 	torn  bool      // behind the end of the log there may be a part of a commit that has failed
 	ahead bool      // the file committedName may have the number of that commit
 
-	start  func(func())  // starts a goroutine
-	small  int64         // logs up to this size are not made into a base
-	few    uint64        // neither are logs with fewer commits, up to the size busyLog
-	least  int64         // neither are logs up to this size, because that has failed; 0: it has not
-	making chan nextBase // receives the next base; nil: none is being made
-	fault  error         // why the last one could not be made
-}
+	limits
+	start  func(func())   // starts a goroutine
+	least  int64          // logs up to this size are not replaced, because that has failed; 0: it has not
+	making chan compacted // receives the result of the work in the background; nil: there is none
+	fault  error          // why that has failed the last time
 
-// nextBase is a new base, or why it could not be made.
-type nextBase struct {
-	*part
-	err error
+	memory       int           // for sorting; 0: the store makes no tables
+	shared       *sharedTables // of the last LoadSections; nil: it has left nothing in the files
+	hasCommitted bool
 }
 
 // TopologyError says that a folder has the state of another topology.
@@ -65,7 +55,7 @@ func open(f folder, topology string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{files: files, start: func(job func()) { go job() }, small: smallLog, few: fewCommits}
+	s := &Store{files: files, start: func(job func()) { go job() }, limits: usualLimits}
 	if err := s.prepare(topology); err != nil {
 		return nil, errors.Join(err, files.close())
 	}
@@ -123,9 +113,7 @@ func (s *Store) adoptLast() (err error) {
 
 // Stored implements host.CommitsStored.
 func (s *Store) Stored() (commits, bytes uint64) {
-	if s.files.base != nil {
-		bytes = uint64(s.files.base.size)
-	}
+	bytes = uint64(s.files.olderBytes())
 	for _, log := range s.files.logs {
 		bytes += uint64(log.size)
 	}
@@ -188,7 +176,7 @@ func (s *Store) commit(number uint64, content iter.Seq[[]byte], format int) erro
 	if err := s.undoFailed(); err != nil {
 		return err
 	}
-	s.compact()
+	s.compact(number)
 	log := f.logs[len(f.logs)-1]
 	if err := log.raise(format); err != nil {
 		return err
@@ -206,7 +194,7 @@ func (s *Store) commit(number uint64, content iter.Seq[[]byte], format int) erro
 		log.size, s.torn = size, true
 		return err
 	}
-	f.before, f.number, f.indexed = f.number, number, false
+	f.before, f.number, f.indexed, s.hasCommitted = f.number, number, false, true
 	return nil
 }
 
@@ -216,12 +204,9 @@ func (s *Store) checkPlace() error {
 	f := s.files
 	parts := f.logs[len(f.logs)-1:]
 	if s.making == nil { // otherwise the others are about to be removed
-		parts = append([]*part{f.base}, f.logs...)
+		parts = f.parts()
 	}
 	for _, p := range parts {
-		if p == nil {
-			continue
-		}
 		if err := f.folder.holds(p.name, p.file); err != nil {
 			return err
 		}
@@ -256,88 +241,23 @@ func (s *Store) undoFailed() error {
 	return nil
 }
 
-// Fault returns why the last base could not be made; nil: it was. A *DamagedError means that the folder can't be opened again.
+// Fault returns why the last base or table could not be made, or what a verification of the tables has found; nil: nothing has failed.
+// A *DamagedError means that the folder can't be opened again.
 func (s *Store) Fault() error {
 	s.finish(false)
 	return s.fault
 }
 
-// Last returns the numbers of the last commit and of the one before. If that is not known, because it is part of a base, both are the same.
+// Last returns the numbers of the last commit and of the one before. If that is not known, because it is part of a base or table, both are the same.
 func (s *Store) Last() (number, before uint64) { return s.files.number, s.files.before }
 
-// compact begins to make a base of all files when the logs are larger than the base.
-func (s *Store) compact() {
-	s.finish(false)
-	f := s.files
-	size := int64(0)
-	for _, log := range f.logs {
-		size += log.size
-	}
-	if s.making != nil || size <= max(s.small, s.least) || f.base != nil && size <= f.base.size {
-		return
-	}
-	if f.number-f.logs[0].number < s.few && size <= busyLog {
-		return
-	}
-	if last := f.logs[len(f.logs)-1]; last.size > last.begin { // otherwise the commit for which it was made has failed
-		if err := s.newLog(); err != nil {
-			s.fail(err)
-			return
-		}
-	}
-	before := len(f.logs) - 1
-	old := &contents{folder: f.folder, topology: f.topology, hash: newHasher(), base: f.base, logs: f.logs[:before:before], buffer: new(buffer)}
-	old.indexed = true // these logs end with complete commits, and each checks their records
-	number, making := f.number, make(chan nextBase, 1)
-	s.making = making
-	s.start(func() {
-		base, err := writeBase(old.folder, number, old.topology, old.each)
-		if err == nil {
-			old.remove()
-		}
-		making <- nextBase{base, err}
-	})
-}
-
-// finish takes over the next base if it is complete. It can wait for that.
-func (s *Store) finish(wait bool) {
-	if s.making == nil {
-		return
-	}
-	var next nextBase
-	if wait {
-		next = <-s.making
-	} else {
-		select {
-		case next = <-s.making:
-		default:
-			return
-		}
-	}
-	s.making = nil
-	if next.err != nil {
-		s.fail(next.err)
-		return
-	}
-	f := s.files
-	f.base, f.indexed, s.fault, s.least = next.part, false, nil, 0
-	for f.logs[0].number < f.base.number {
-		f.logs = f.logs[1:]
-	}
-}
-
-// fail notes that a base could not be made. The next attempt follows when the logs have twice the size.
-func (s *Store) fail(err error) {
-	s.fault, s.least = err, 0
-	for _, log := range s.files.logs {
-		s.least += 2 * log.size
-	}
-}
-
-// Close waits until the next base is complete, and releases the folder. It returns an error if the last base could not be made. Nothing
-// is lost then, but the log will go on growing.
+// Close waits until the next base or table is complete, and releases the folder. A store that makes tables first sorts its last commits, so that
+// the next start reads no log. Close returns an error if the last such file could not be made. Nothing is lost then, but the log will go on growing.
 func (s *Store) Close() error {
-	s.finish(true)
+	s.shared.close()
+	if s.finish(true); s.hasCommitted && s.sorts() && s.fault == nil {
+		s.sortLogs()
+	}
 	err := s.fault
 	if err != nil {
 		err = fmt.Errorf("the log of the state could not be made smaller: %w", err)
@@ -372,7 +292,7 @@ func Import(dir string, each func(add func(*state.Change) error) error) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, files.close()) }()
-	if files.base != nil || len(files.logs) > 0 || files.stored() > 0 {
+	if len(files.parts()) > 0 || files.stored() > 0 {
 		return fmt.Errorf("%s has state already: an import needs a new directory", dir)
 	}
 	seen := map[id]bool{}

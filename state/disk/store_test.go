@@ -131,8 +131,8 @@ func TestFoldersThatCannotBeUsed(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"gstorm-state 3 1.4.0\nanything": "0.log has format 3, but this gstorm reads formats 1 to 2: gstorm 1.4.0 is needed",
-		"gstorm-state 3\n":               "a newer gstorm is needed",
+		"gstorm-state 4 1.4.0\nanything": "0.log has format 4, but this gstorm reads formats 1 to 3: gstorm 1.4.0 is needed",
+		"gstorm-state 4\n":               "a newer gstorm is needed",
 		"2026-01-01 started\n":           "0.log is damaged: it is not a file with gstorm's state",
 		"":                               "0.log is damaged: it is not a file with gstorm's state",
 	} {

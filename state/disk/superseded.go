@@ -49,6 +49,11 @@ func (c *contents) findSuperseded() (*superseded, error) {
 			return nil, err
 		}
 	}
+	if len(c.tables) > 0 && s.inLogs > 0 {
+		if err := scanTables(c.tables, &decoder{}, note, nil); err != nil {
+			return nil, err
+		}
+	}
 	s.bits = make([]uint64, n.count/64+1)
 	latest := map[id]uint64{}
 	for p := range partitions {

@@ -18,13 +18,18 @@ import (
 func Verify(dir string) (number uint64, err error) {
 	err = read(dir, new(buffer), func(files *contents) error {
 		number = files.number
-		return files.checkBase()
+		return files.checkOlder()
 	})
 	return number, err
 }
 
-// checkBase reads the records of the base. Those of the logs were read by index.
-func (c *contents) checkBase() error {
+// checkOlder reads the base or the tables. The logs were read by index.
+func (c *contents) checkOlder() error {
+	for _, t := range c.tables {
+		if err := t.verify(); err != nil {
+			return err
+		}
+	}
 	if c.base == nil {
 		return nil
 	}
@@ -89,7 +94,7 @@ func Salvage(dir string, keep func(*state.Change) bool) (found Intact, former st
 	return found, former, errors.Join(err, base.Close())
 }
 
-// keepFiles links the bases and logs into a new directory inside d. It returns its path, and the highest number in their names.
+// keepFiles links the bases, tables and logs into a new directory inside d. It returns its path, and the highest number in their names.
 func keepFiles(d *directory) (kept string, highest uint64, err error) {
 	names, err := d.names()
 	if err != nil {
@@ -123,7 +128,7 @@ func openIntact(f folder) (*contents, Intact, error) {
 	for {
 		files, err := openIndexed(view, new(buffer))
 		if err == nil {
-			err = files.checkBase()
+			err = files.checkOlder()
 			if err == nil && files.number > 0 {
 				found.Last, found.Stored = files.number, max(found.Stored, files.number)
 				return files, found, nil
@@ -151,6 +156,9 @@ type intactPart struct {
 func (p *intactPart) cut(damage *DamagedError) bool {
 	number, suffix, ok := split(filepath.Base(damage.File))
 	size := max(damage.At, 0)
+	if from, _, isTable := splitTable(filepath.Base(damage.File)); isTable { // it stands for the logs from there on
+		number, suffix, size = from, logSuffix, 0
+	}
 	if number == p.damaged && size >= p.size {
 		size = 0 // its first lines are damaged
 	}
@@ -164,6 +172,9 @@ func (p *intactPart) cut(damage *DamagedError) bool {
 func (p *intactPart) names() ([]string, error) {
 	names, err := p.folder.names()
 	return slices.DeleteFunc(names, func(name string) bool {
+		if from, _, isTable := splitTable(name); isTable {
+			return from >= p.damaged
+		}
 		number, suffix, _ := split(name)
 		return suffix == logSuffix && (number > p.damaged || number == p.damaged && p.size == 0)
 	}), err

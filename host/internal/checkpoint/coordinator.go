@@ -19,6 +19,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/host/internal/watermark"
 	"github.com/gstorm/gstorm/host/transfer"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sys/clock"
 	"github.com/gstorm/gstorm/state"
 )
@@ -32,6 +33,12 @@ type Store interface {
 	Commit(number uint64, changes []state.Change) error
 }
 
+// InPlaceStore is an optional interface of a store.
+type InPlaceStore interface {
+	// LoadInPlace replaces Load. It may leave tables of queries in its files, and calls section with each after its first value.
+	LoadInPlace(f func(*state.Change) error, section func(*spill.Section)) (number uint64, err error)
+}
+
 // Pender is an optional interface of a store. host.CommitsPending documents it.
 type Pender interface{ Pending() bool }
 
@@ -39,6 +46,8 @@ type Pender interface{ Pending() bool }
 type Tasks interface {
 	// Restore gives a stored value to its tasks, before they run. known is false if the topology has no place for it.
 	Restore(change *state.Change) (known bool, err error)
+	// RestoreSection is Restore for values that stay in the files of the store.
+	RestoreSection(*spill.Section)
 	// Restored is called after the last stored value, with the number of its checkpoint; 0: there is none. The error says that carried tuples do not fit the topology.
 	Restored(checkpoint uint64) error
 	// Begin is called when the workers have started together.
@@ -180,7 +189,7 @@ func (c *Coordinator) Load() error {
 	}
 	unknown := map[string]int{}
 	folder := ""
-	number, err := c.Store.Load(func(change *state.Change) error {
+	number, err := c.load(func(change *state.Change) error {
 		if change.Component == "" { // it is about the state itself
 			folder = string(change.Value)
 			return nil
@@ -208,6 +217,18 @@ func (c *Coordinator) Load() error {
 		c.Log.Warn("the topology no longer has this component, or its state: the values are kept, and not used", slog.String("component", component), slog.Int("values", values))
 	}
 	return nil
+}
+
+// load is Store.Load, but reads in place what it can.
+func (c *Coordinator) load(f func(*state.Change) error) (number uint64, err error) {
+	store, canReadInPlace := c.Store.(InPlaceStore)
+	if !canReadInPlace {
+		return c.Store.Load(f)
+	}
+	return store.LoadInPlace(f, func(section *spill.Section) {
+		c.last.measureSection(section)
+		c.Tasks.RestoreSection(section)
+	})
 }
 
 // stageEnd says that a stage of bolts is to end, see EndStage.

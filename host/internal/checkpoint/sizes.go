@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"math/bits"
 
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -28,7 +29,10 @@ func newStateSize() *stateSize { return &stateSize{small: map[uint64]int{}, larg
 
 // apply records that a value was written or deleted.
 func (s *stateSize) apply(c *state.Change) {
-	hash := maphash.String(sizeSeed, c.Key) ^ bits.RotateLeft64(maphash.String(sizeSeed, c.State), 1)
+	hash := spill.SampleHash(c.Key)
+	if c.State != "" {
+		hash ^= maphash.String(sizeSeed, c.State)
+	}
 	sampled := bits.LeadingZeros64(hash) >= s.level
 	if size, ok := s.large[hash]; ok {
 		s.largeBytes -= size
@@ -46,6 +50,22 @@ func (s *stateSize) apply(c *state.Change) {
 	case sampled:
 		s.small[hash] = size
 		s.smallBytes += size
+		for len(s.small) > mostSampled {
+			s.halve()
+		}
+	}
+}
+
+// assume records the values that are read in place, of which only a sample is known.
+func (s *stateSize) assume(sample []spill.Sampled) {
+	for s.level < spill.SampleBits {
+		s.halve()
+	}
+	for _, value := range sample {
+		if _, isKnown := s.large[value.Hash]; !isKnown && bits.LeadingZeros64(value.Hash) >= s.level {
+			s.smallBytes += value.Size - s.small[value.Hash]
+			s.small[value.Hash] = value.Size
+		}
 		for len(s.small) > mostSampled {
 			s.halve()
 		}
@@ -88,6 +108,15 @@ func (c *statistics) measure(changes ...state.Change) {
 			}
 		}
 		size.apply(change)
+	}
+}
+
+// measureSection records a section. Its first value was measured before.
+func (c *statistics) measureSection(section *spill.Section) {
+	c.sizesMu.Lock()
+	defer c.sizesMu.Unlock()
+	if size := c.sizes[section.Component]; size != nil {
+		size.assume(section.Sample)
 	}
 }
 

@@ -83,6 +83,7 @@ type Memory struct {
 	Offset    json.RawMessage // the offset of a child process; nil: it has told none
 	Offsets   *offsets.Reader // nil: the spout is a child process, or has no offsets
 	stored    stored.Kept     // for keeper
+	sections  []storedSection // likewise
 	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is checkpointed
 	ended     bool            // the last checkpoint says that the component has ended, see noteEnd
 }
@@ -91,6 +92,12 @@ type Memory struct {
 type keeper interface {
 	SaveState(put func(key string, value json.RawMessage)) error
 	RestoreState(key string, value json.RawMessage) error
+}
+
+// storedSection is a part of a keeper's state that is read in place.
+type storedSection struct {
+	*spill.Section
+	reader spill.Reader
 }
 
 // newMemory returns the memory of a new task.
@@ -454,10 +461,28 @@ func (m *Memory) resume(component any, restored func() error) error {
 		}
 		return cmp.Or(m.eviction.MakeRoom(len(key)+len(value)), restored())
 	})
+	if err == nil {
+		err = m.restoreSections(component)
+	}
 	if r, ok := component.(spill.Restorer); ok && err == nil {
 		err = guard.Call(r.Restored)
 	}
 	return err
+}
+
+// restoreSections gives a keeper the parts of its state that are read in place.
+func (m *Memory) restoreSections(component any) error {
+	restorer, canRestore := component.(spill.InPlaceRestorer)
+	for _, s := range m.sections {
+		if !canRestore || !m.spills {
+			return fmt.Errorf("its stored table %d can't be read in place", s.Table)
+		}
+		if err := guard.Call(func() error { return restorer.RestoreInPlace(s.Section, s.reader) }); err != nil {
+			return fmt.Errorf("restore the state: %w", err)
+		}
+	}
+	m.sections = nil
+	return nil
 }
 
 // Text returns the JSON text of a state; nil: it has no value. It holds the lock for it, because the bolt uses the memory of values again.

@@ -9,10 +9,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/load/budget"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -23,6 +26,15 @@ type Selective interface {
 	LoadSelected(of selection.Selection, f func(*state.Change) error) (number uint64, err error)
 }
 
+// Sectioned is an optional interface of host.Commits that can leave the large tables of queries in its files.
+type Sectioned interface {
+	// LoadSections is Load without the values that section gets; see disk.Store.LoadSections. memory is for sorting.
+	LoadSections(selects func(component string) bool, memory int64, f func(*state.Change) error, section func(*spill.Section)) (number uint64, err error)
+}
+
+// sortingShare is the part of the state's memory budget with which a store sorts its changes, and mostSorting its limit in bytes.
+const sortingShare, mostSorting = 8, 128 << 20
+
 // evolving is a host.Commits that gives a version of a topology the state of an earlier one. Values are converted as they are loaded, and the first
 // checkpoint stores the conversion. So a version that does not start leaves the state as it was.
 type evolving struct {
@@ -32,6 +44,8 @@ type evolving struct {
 	log     *slog.Logger
 	leads   bool              // this worker logs the plan
 	letters *deadletters.List // nil: there are none
+	wired   *plan.Plan        // the version as it runs, with its shared views; it is set after makePlan
+	sorting int64             // the memory of Sectioned; 0: no state is read in place
 
 	plan     *evolve.Plan
 	loaded   uint64         // the number of the checkpoint for which the plan was made
@@ -46,7 +60,23 @@ func newEvolving(commits host.Commits, p *plan.Plan, letters *deadletters.List, 
 	if o.Share != nil {
 		e.own, e.leads = selection.Of(p, o.Share.Tasks), slices.Contains(o.Share.Tasks, 1)
 	}
+	_, isSectioned := commits.(Sectioned)
+	hasQuery := slices.ContainsFunc(p.Components, func(c plan.Component) bool { return c.IsStatefulQuery() })
+	if !isSectioned || !hasQuery || o.Spill == nil {
+		return e
+	}
+	if spills := budget.OfWorker(p.Config, o.SpillDir, o.Spill); spills != nil { // what is read in place must be able to spill
+		e.sorting = min(spills.Budget/sortingShare, mostSorting)
+	}
 	return e
+}
+
+// readInPlace is read, but leaves the large tables of some queries to section. selects may be nil for none.
+func (e *evolving) readInPlace(of selection.Selection, selects func(string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+	if e.sorting == 0 || selects == nil {
+		return e.read(of, f)
+	}
+	return e.Commits.(Sectioned).LoadSections(selects, e.sorting, f, section)
 }
 
 // read loads a selection of the values, or more.
@@ -59,7 +89,11 @@ func (e *evolving) read(of selection.Selection, f func(*state.Change) error) (ui
 
 // reread is read for the checkpoint of the plan.
 func (e *evolving) reread(of selection.Selection, f func(*state.Change) error) error {
-	number, err := e.read(of, f)
+	return e.checkNumber(e.read(of, f))
+}
+
+// checkNumber returns the error of a read, or one if that has found another checkpoint than that of the plan.
+func (e *evolving) checkNumber(number uint64, err error) error {
 	if err == nil && number != e.loaded {
 		return fmt.Errorf("%w: another worker has stored a checkpoint while this one read the state", host.ErrAnew)
 	}
@@ -67,19 +101,37 @@ func (e *evolving) reread(of selection.Selection, f func(*state.Change) error) e
 }
 
 // Load implements host.Commits. It follows makePlan.
-func (e *evolving) Load(f func(*state.Change) error) (uint64, error) {
+func (e *evolving) Load(f func(*state.Change) error) (uint64, error) { return e.load(nil, f, nil) }
+
+// LoadInPlace is Load, but leaves in the files what the plan keeps as it is.
+func (e *evolving) LoadInPlace(f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+	return e.load(e.staysInPlace, f, section)
+}
+
+// staysInPlace reports whether a component is a query that can read its stored values as they are.
+func (e *evolving) staysInPlace(id string) bool {
+	c := e.wired.Component(id)
+	if c == nil || !c.IsStatefulQuery() {
+		return false
+	}
+	concurrency, _, _ := c.Config.Int(gstorm.Concurrency) // it was validated
+	return concurrency <= 1 && !e.converts && e.plan.KeepsValuesOf(id)
+}
+
+func (e *evolving) load(inPlace func(string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
 	of := e.own
 	if e.converts {
 		of = nil // keys and components may change
 	}
 	var failed error
-	err := e.reread(of, func(c *state.Change) error {
+	convert := func(c *state.Change) error {
 		return cmp.Or(e.plan.Convert(c, func(next *state.Change, used bool) {
 			if used && failed == nil && (!e.converts || e.own.Has(next)) {
 				failed = f(next)
 			}
 		}), failed)
-	})
+	}
+	err := e.checkNumber(e.readInPlace(of, inPlace, convert, section))
 	if err != nil {
 		return e.loaded, err
 	}
@@ -94,11 +146,12 @@ func (e *evolving) Load(f func(*state.Change) error) (uint64, error) {
 // makePlan decides what becomes of the state. The error is an *evolve.RefusedError if the state does not fit.
 func (e *evolving) makePlan(connectors evolve.Surveyor) (err error) {
 	inv := &evolve.Inventory{}
-	if e.loaded, err = e.read(selection.Of(e.version, nil), inv.Add); err != nil {
+	_, isPartial := e.Commits.(Selective)
+	ofAny, leaveOut := func(string) bool { return true }, func(*spill.Section) { isPartial = true }
+	if e.loaded, err = e.readInPlace(selection.Of(e.version, nil), ofAny, inv.Add, leaveOut); err != nil {
 		return err
 	}
-	e.converts = !inv.Unchanged(e.version)
-	if _, partial := e.Commits.(Selective); partial && e.converts {
+	if e.converts = !inv.Unchanged(e.version); isPartial && e.converts {
 		inv = &evolve.Inventory{}
 		if e.loaded, err = e.read(nil, inv.Add); err != nil {
 			return err

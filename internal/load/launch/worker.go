@@ -126,6 +126,7 @@ func New(ctx context.Context, l *Loaded, p *plan.Plan, o Options) (*Worker, erro
 		}
 		if p, err = evolved.plan.Wire(p); err == nil {
 			commits, p = evolved, p.WithRebuild(evolved.plan.Rebuild())
+			evolved.wired = p
 		}
 	} else if commits == nil && slices.ContainsFunc(p.Components, hasUsersCode) { // a shared view would turn on redelivery for these bolts too
 		p, err = sharing.Layout{}.Wire(p)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
 	"github.com/gstorm/gstorm/internal/sql/lockstep"
 	"github.com/gstorm/gstorm/internal/sql/operator"
@@ -21,6 +22,8 @@ import (
 	"github.com/gstorm/gstorm/internal/testkit/cases"
 	"github.com/gstorm/gstorm/internal/testkit/seed"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
+	"github.com/gstorm/gstorm/internal/value/base64text"
+	"github.com/gstorm/gstorm/internal/value/entrykey"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -34,6 +37,7 @@ type hosted struct {
 	final    bool               // see asFinal
 	state    checkpoint
 	tasks    []*hostedTask
+	starts   int // see restore
 
 	mu                sync.Mutex
 	results, problems []string
@@ -91,6 +95,7 @@ func (h *hosted) checkpoint() {
 func (h *hosted) rescale(n int) {
 	h.checkpoint()
 	h.tasks = nil
+	h.starts++
 	links := make([]chan []byte, n*n)
 	for i := range links {
 		links[i] = make(chan []byte, 2)
@@ -112,15 +117,41 @@ func (h *hosted) rescale(n int) {
 		for _, in := range k.stage.Inputs {
 			context.Sources = append(context.Sources, gstorm.Source{Component: in.Table.Name.Text, Fields: append(slices.Clone(h.columns), Operation)})
 		}
-		k.SpillTo((&spilltest.Store{}).Disk(), true)
+		disk := (&spilltest.Store{}).Disk()
+		if h.starts%4 == 3 { // what is read in place stays in memory
+			disk.Budget = 1 << 30
+		}
+		k.SpillTo(disk, true)
 		h.must(k.Open(h.Context(), context))
 		if h.pace != nil {
 			k.flow.SetPace(*h.pace)
 		}
-		for key, stored := range h.state {
-			h.must(k.RestoreState(key, stored))
-		}
+		h.restore(k)
 		h.tasks = append(h.tasks, task)
+	}
+}
+
+// restore gives a task its state. At three starts of four it reads that in place, with estimates that are far off.
+func (h *hosted) restore(k *keeper) {
+	type table struct {
+		format byte
+		id     int
+	}
+	tables := map[table][]spill.Entry{}
+	for key, stored := range h.state {
+		var parts entrykey.Key
+		isHeader := func() bool { return len(parts.Name) == 0 || string(parts.Name) == "replay end" }
+		if h.starts%4 == 1 || !parts.Parse([]byte(key)) || isHeader() {
+			h.must(k.RestoreState(key, stored))
+			continue
+		}
+		row, _ := base64text.Decode(stored)
+		tables[table{parts.Format, parts.Table}] = append(tables[table{parts.Format, parts.Table}], spill.Entry{Key: parts.Name, Row: row, Hash: parts.Hash})
+	}
+	for t, entries := range tables {
+		section := spilltest.Section(entries, []int{1, 10_000}[h.starts/2%2])
+		section.Format, section.Table = t.format, t.id
+		h.must(k.RestoreInPlace(section, section.NewReader()))
 	}
 }
 

@@ -12,18 +12,19 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/base64text"
 	"github.com/gstorm/gstorm/internal/value/box"
-	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"github.com/gstorm/gstorm/internal/value/entrykey"
 )
 
 // The formats of stored keys; see spec/sql.md.
 const (
 	firstFormat = "1"
-	stateFormat = "2"
-	clockFormat = "3" // stateFormat for a stage whose conditions follow the clock
+	stateFormat = string(entrykey.Usual)
+	clockFormat = string(entrykey.FollowsClock)
 )
 
 // storedTables returns operator.Flow.Tables.
@@ -78,19 +79,18 @@ func (e *entryEncoder) encode(table int, key string, row []byte) (_ string, stor
 	if row != nil {
 		stored = base64text.Append(e.memory.Take(base64text.Len(len(row)), block)[:0], row)
 	}
-	e.name = append(e.name[:0], '[')
 	if e.format == "" {
-		t, format := &e.tables[table], ","+stateFormat
+		t := &e.tables[table]
+		parts := entrykey.Key{Hash: t.Hash(key), Format: entrykey.Usual, Table: t.ID, Name: box.Bytes(key)}
 		if e.followsClock {
-			format = "," + clockFormat
+			parts.Format = entrykey.FollowsClock
 		}
-		e.name = append(jsontext.AppendInt(e.name, int64(t.Hash(key))), format...)
-		table = t.ID
+		e.name = parts.Append(e.name[:0])
 	} else {
-		e.name = append(e.name, e.format...)
+		e.name = append(append(e.name[:0], '['), e.format...)
+		e.name = strconv.AppendInt(append(e.name, ','), int64(table), 10)
+		e.name = append(base64text.Append(append(e.name, ','), box.Bytes(key)), ']')
 	}
-	e.name = strconv.AppendInt(append(e.name, ','), int64(table), 10)
-	e.name = append(base64text.Append(append(e.name, ','), box.Bytes(key)), ']')
 	return box.String(e.memory.Take(len(e.name), block), e.name), stored
 }
 
@@ -137,6 +137,24 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 	if !isKey || !isRow {
 		return fmt.Errorf("the stored value of %.100s is not of the format %s of SQL's state: has a later gstorm written it?", key, stateFormat)
 	}
+	if err := k.adopt(&found, key); err != nil {
+		return err
+	}
+	fits := found.table >= 0 && found.table < len(k.storedTables())
+	if fits && !k.restores(&k.stored[found.table], found, content) {
+		return nil
+	}
+	if fits && found.format == "" && !k.converts && k.stored[found.table].Hash(box.View(found.name)) != found.hash {
+		return fmt.Errorf("the stored value of %.100s has another partition than this gstorm gives it: rebuild the query", key)
+	}
+	if !k.flow.Restore(found.table, box.View(found.name), box.View(content)) {
+		return fmt.Errorf("the stored value of %.100s is damaged, or belongs to another query", key)
+	}
+	return nil
+}
+
+// adopt chooses the plan that has written a stored key, and sets found.table to the number of its table. key is for errors.
+func (k *keeper) adopt(found *storedKey, key string) error {
 	if k.restored && found.format != k.format {
 		return fmt.Errorf("the stored value of %.100s has another format than the others of its query", key)
 	}
@@ -156,16 +174,33 @@ func (k *keeper) RestoreState(key string, stored json.RawMessage) error {
 		return fmt.Errorf("the stored value of %.100s belongs to a plan that reads now() in another way: rebuild the query", key)
 	}
 	k.format, k.restored = found.format, true
-	fits := found.table >= 0 && found.table < len(k.storedTables())
-	if fits && !k.restores(&k.stored[found.table], found, content) {
+	return nil
+}
+
+// RestoreInPlace implements spill.InPlaceRestorer.
+func (k *keeper) RestoreInPlace(section *spill.Section, reader spill.Reader) (err error) {
+	defer spill.Recover(&err)
+	name := fmt.Sprint("table ", section.Table)
+	found := storedKey{table: section.Table, followsClock: section.Format == entrykey.FollowsClock}
+	if err := k.adopt(&found, name); err != nil {
+		return err
+	}
+	if found.table < 0 {
+		return fmt.Errorf("the stored %s belongs to another query", name)
+	}
+	table := &k.storedTables()[found.table]
+	stored := keyed.InPlace{Section: section, Reader: reader, Tasks: 1}
+	if k.peers != nil && !table.Shared {
+		stored.Tasks = k.peers.Count
+	}
+	stored.Owns = func(e *spill.Entry) bool { return k.restores(table, storedKey{hash: e.Hash}, nil) }
+	stored.Check = func(e *spill.Entry) error {
+		if !value.IsRow(box.View(e.Row)) || table.Hash(box.View(e.Key)) != e.Hash {
+			return fmt.Errorf("the stored value of %q in %s is damaged, or belongs to another query: rebuild the query", e.Key, name)
+		}
 		return nil
 	}
-	if fits && found.format == "" && !k.converts && k.stored[found.table].Hash(box.View(found.name)) != found.hash {
-		return fmt.Errorf("the stored value of %.100s has another partition than this gstorm gives it: rebuild the query", key)
-	}
-	if !k.flow.Restore(found.table, box.View(found.name), box.View(content)) {
-		return fmt.Errorf("the stored value of %.100s is damaged, or belongs to another query", key)
-	}
+	k.flow.RestoreInPlace(found.table, stored)
 	return nil
 }
 

@@ -145,13 +145,22 @@ var seed = maphash.MakeSeed()
 
 // Find returns the entry of a key, or nil.
 func (t *Table) Find(key []byte) *Entry {
+	e := t.findLoaded(key)
+	if e == nil && t.inPlace != nil {
+		t.loadKey(box.View(key))
+		return t.findLoaded(key)
+	}
+	return e
+}
+
+func (t *Table) findLoaded(key []byte) *Entry {
 	if t.hashed != nil {
 		if e := t.hashed.get(box.View(key)); e != nil || t.spilled == nil {
 			return e
 		}
 	}
 	if n := t.tree.len(); n == 0 && t.spilled != nil {
-		return t.entry(string(key))
+		return t.loadedEntry(string(key))
 	} else if n == 0 {
 		return nil
 	} else if len(t.cache) < min(2*n, mostCached) {

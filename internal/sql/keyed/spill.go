@@ -35,10 +35,8 @@ type spilled struct {
 // SpillTo implements spill.Keeper.
 func (s *Store) SpillTo(d *spill.Disk, checkpointed bool) { s.disk, s.checkpointed = d, checkpointed }
 
-// HasSpilled reports whether an entry was ever evicted.
-func (s *Store) HasSpilled() bool {
-	return slices.ContainsFunc(s.tables, func(t *Table) bool { return t.spilled != nil })
-}
+// HasSpilled is Table.HasSpilled for any table.
+func (s *Store) HasSpilled() bool { return slices.ContainsFunc(s.tables, (*Table).HasSpilled) }
 
 // Resident implements spill.Holder. It measures a few entries, so that changes cost nothing.
 func (s *Store) Resident() (all, pending int64) {
@@ -55,6 +53,7 @@ func (s *Store) Resident() (all, pending int64) {
 	if !s.tracked {
 		pending = all
 	}
+	s.resident = all
 	return all, pending
 }
 
@@ -149,18 +148,27 @@ func (t *Table) evict(e *Entry) error {
 	} else if record = t.objects.leave(e); record == nil {
 		return nil
 	}
-	if t.spilled == nil {
-		t.spilled = &spilled{space: t.Store.disk.NewSpace(), low: e.Key}
-	}
-	d := t.spilled
-	if err := d.space.Set([]byte(e.Key), record); err != nil {
+	if err := t.writeRecord(e.Key, record); err != nil {
 		return err
 	}
 	t.place(e.Key, nil)
-	d.only, d.low, d.high, d.hand = d.only+1, min(d.low, e.Key), max(d.high, e.Key), e.Key
+	t.spilled.hand = e.Key
 	if t.objects == nil {
 		e.Row, e.Packed = nil, "" // another table may share the key, which keeps the entry alive: see NewEntry
 	}
+	return nil
+}
+
+// writeRecord spills an entry that will not be in memory.
+func (t *Table) writeRecord(key string, record []byte) error {
+	if t.spilled == nil {
+		t.spilled = &spilled{space: t.Store.disk.NewSpace(), low: key}
+	}
+	d := t.spilled
+	if err := d.space.Set([]byte(key), record); err != nil {
+		return err
+	}
+	d.only, d.low, d.high = d.only+1, min(d.low, key), max(d.high, key)
 	return nil
 }
 

@@ -26,6 +26,7 @@ type Store struct {
 
 	disk         *spill.Disk // nil: tables do not spill
 	looks        uint        // calls of Resident
+	resident     int64       // its last result, and the bytes that were read in place since
 	checkpointed bool        // Changes will be called
 	portion      int         // one more than the entries that the current Advance may still take; 0: no limit
 	Stopped      bool        // it has left some that are due

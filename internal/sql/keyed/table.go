@@ -26,7 +26,8 @@ type Table struct {
 	expired []string        // likewise; see ExpireFirst
 
 	objects objectCodec // nil: its entries are rows
-	spilled *spilled    // nil: all entries are in memory
+	spilled *spilled    // nil: no entry has spilled
+	inPlace *inPlace    // nil: all entries of the last checkpoint are loaded
 	mean    float64     // bytes of an entry in memory, by so many samples
 	sampled int
 }
@@ -81,11 +82,13 @@ func (t *Table) Version() uint64 { return t.version }
 // InMemory returns the number of entries that are not only on disk.
 func (t *Table) InMemory() int { return t.tree.len() + t.hashed.len() }
 
-// HasSpilled reports whether an entry was ever evicted.
-func (t *Table) HasSpilled() bool { return t.spilled != nil }
+// HasSpilled reports whether entries may be on disk: one was evicted, or the table is read in place.
+func (t *Table) HasSpilled() bool { return t.spilled != nil || t.inPlace != nil }
 
-// Len returns the number of entries.
-func (t *Table) Len() int {
+// Len returns the number of entries. While the table is read in place, that is an estimate, but 0 only for an empty table. See HasAtLeast.
+func (t *Table) Len() int { return t.lenLoaded() + t.inPlace.len() }
+
+func (t *Table) lenLoaded() int {
 	if t.spilled != nil {
 		return t.tree.len() + t.hashed.len() + t.spilled.only
 	}
@@ -99,7 +102,16 @@ func (t *Table) All() []*Entry {
 	return slices.AppendSeq(list, t.hashed.all())
 }
 
-func (t *Table) entry(key string) (e *Entry) {
+func (t *Table) entry(key string) *Entry {
+	e := t.loadedEntry(key)
+	if e == nil && t.inPlace != nil {
+		t.loadKey(key)
+		return t.loadedEntry(key)
+	}
+	return e
+}
+
+func (t *Table) loadedEntry(key string) (e *Entry) {
 	if t.hashed != nil {
 		e = t.hashed.get(key)
 	} else {
@@ -174,7 +186,11 @@ func (t *Table) track(key string, old, e *Entry) {
 
 // swap is Set without a note for checkpoints.
 func (t *Table) swap(key string, e *Entry) (old *Entry) {
-	if t.spilled != nil && t.entry(key) != nil && e == nil && key >= t.spilled.low { // the old entry is in memory now
+	if !t.HasSpilled() {
+		return t.place(key, e)
+	}
+	isDeleted := t.entry(key) != nil && e == nil // the old entry is in memory now
+	if isDeleted && t.spilled != nil && key >= t.spilled.low {
 		spill.Check(t.spilled.space.Delete([]byte(key)))
 	}
 	return t.place(key, e)
@@ -219,6 +235,14 @@ func (t *Table) Scan(prefix, from string, visit func(key string, row value.Row) 
 
 // Entries is Scan without decoding the rows. Those of spilled entries are copies.
 func (t *Table) Entries(prefix, from string, visit func(*Entry) bool) {
+	if t.inPlace != nil {
+		t.entriesInPlace(prefix, from, visit)
+	} else {
+		t.loadedEntries(prefix, from, visit)
+	}
+}
+
+func (t *Table) loadedEntries(prefix, from string, visit func(*Entry) bool) {
 	switch {
 	case t.partitioned():
 		t.hashed.ascend(prefix+from, visit)
@@ -243,6 +267,9 @@ func (t *Table) Ascending() { t.tree.ascending = true }
 
 func (t *Table) partitioned() bool { return t.hashed != nil && t.hashed.columns != wholeKeys }
 
+// isWholeTree reports whether the tree has all entries.
+func (t *Table) isWholeTree() bool { return t.hashed == nil && !t.HasSpilled() }
+
 // order moves the entries of partitions into the tree, so that they spill in the order in which the disk has them.
 func (t *Table) order() {
 	if t.partitioned() {
@@ -255,7 +282,7 @@ func (t *Table) order() {
 
 // First returns the first entry whose key begins with prefix; row is nil if there is none.
 func (t *Table) First(prefix string) (key string, row value.Row) {
-	if prefix == "" && t.spilled == nil && t.hashed == nil {
+	if prefix == "" && t.isWholeTree() {
 		if e := t.tree.first(); e != nil {
 			return e.Key, e.Value()
 		}
@@ -267,6 +294,9 @@ func (t *Table) First(prefix string) (key string, row value.Row) {
 
 // Last returns the last entry whose key begins with prefix and is not above prefix+upTo; row is nil if there is none.
 func (t *Table) Last(prefix, upTo string) (key string, row value.Row) {
+	if t.inPlace != nil {
+		t.loadUpTo(prefix, upTo)
+	}
 	var e *Entry
 	if t.partitioned() {
 		t.Store.buffer = append(append(t.Store.buffer[:0], prefix...), upTo...)
@@ -298,7 +328,7 @@ func (t *Table) Clear(prefix string) {
 
 // Next is First for a caller that has deleted the entries up to a key. It does not pass their tombstones on disk, which would take quadratic time.
 func (t *Table) Next(prefix, deleted string) (key string, row value.Row) {
-	if prefix == "" && t.spilled == nil && t.hashed == nil { // a scan costs several times as much
+	if prefix == "" && t.isWholeTree() { // a scan costs several times as much
 		if e := t.tree.first(); e != nil && e.Key >= deleted {
 			return e.Key, e.Value()
 		}
@@ -309,7 +339,7 @@ func (t *Table) Next(prefix, deleted string) (key string, row value.Row) {
 
 // NextKey is Next for the whole table, without decoding the row. It returns "" if there is none.
 func (t *Table) NextKey(deleted string) (key string) {
-	if t.spilled == nil && t.hashed == nil {
+	if t.isWholeTree() {
 		if e := t.tree.first(); e != nil && e.Key >= deleted {
 			return e.Key
 		}
@@ -320,7 +350,7 @@ func (t *Table) NextKey(deleted string) (key string) {
 
 // ExpireFirst deletes the first entry, given its key, which is never put again. It is faster than Put, and can't be undone.
 func (t *Table) ExpireFirst(key string) {
-	if t.spilled != nil || t.hashed != nil {
+	if !t.isWholeTree() {
 		t.Set(key, nil)
 		return
 	}

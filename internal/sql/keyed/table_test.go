@@ -10,12 +10,13 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	testseed "github.com/gstorm/gstorm/internal/testkit/seed"
 )
 
-// Each form of a table is a map: after failed attempts and evictions too, and in what its checkpoints add up to.
+// Each form of a table is a map: after failed attempts and evictions too, while it is read in place, and in what its checkpoints add up to.
 func TestATableIsAMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var store Store
@@ -23,8 +24,22 @@ func TestATableIsAMap(t *testing.T) {
 		if table.Packs = rapid.Bool().Draw(t, "packs"); rapid.Bool().Draw(t, "hashed") {
 			table.Unordered()
 		}
-		store.SpillTo((&spilltest.Store{}).Disk(), true)
-		keys := rapid.StringMatching(`[a-c][ab]?`)
+		budget := rapid.SampledFrom([]int64{1, 1 << 30}).Draw(t, "budget")
+		store.SpillTo(spill.NewDisk(*(&spilltest.Store{}).Options(budget), func(error) {}), true)
+		keys := rapid.StringMatching(`[a-c][ab]{0,4}`)
+		if rapid.Bool().Draw(t, "in place") {
+			var entries []spill.Entry
+			for _, key := range rapid.SliceOfNDistinct(keys, 0, 60, rapid.ID).Draw(t, "stored") {
+				entries = append(entries, spill.Entry{Key: []byte(key), Row: value.AppendRow(nil, value.Row{int64(0)}), Hash: uint16(len(key) % 3)})
+				if len(key)%3 > 0 { // the others belong to another task
+					model[key], stored[key] = int64(0), int64(0)
+				}
+			}
+			section := spilltest.Section(entries, rapid.IntRange(0, 500).Draw(t, "estimate"))
+			table.ReadInPlace(InPlace{section, section.NewReader(), 1, func(e *spill.Entry) bool { return e.Hash > 0 }, func(*spill.Entry) error { return nil }})
+		} else {
+			keys = rapid.StringMatching(`[a-c][ab]?`)
+		}
 		change := func(t *rapid.T, next map[string]any) {
 			key, n := keys.Draw(t, "key"), rapid.Int64().Draw(t, "n")
 			switch rapid.SampledFrom([]string{"put", "delete", "edit"}).Draw(t, "change") {
@@ -103,8 +118,23 @@ func TestATableIsAMap(t *testing.T) {
 			},
 			"find": func(t *rapid.T) {
 				key := keys.Draw(t, "key")
-				if row := table.Find([]byte(key)).Value(); row == nil != (model[key] == nil) || row != nil && row[0] != model[key] || store.Len() != len(model) {
-					t.Fatalf("%s has %v among %d entries, want %v", key, row, store.Len(), model)
+				if row := table.Find([]byte(key)).Value(); row == nil != (model[key] == nil) || row != nil && row[0] != model[key] {
+					t.Fatalf("%s has %v, want %v", key, row, model)
+				}
+			},
+			"count": func(t *rapid.T) {
+				n := rapid.IntRange(0, 2*len(model)+1).Draw(t, "n")
+				isEstimated := table.inPlace != nil && len(model) > 0 && store.Len() > 0
+				if !isEstimated && store.Len() != len(model) || table.HasAtLeast(n) != (len(model) >= n) {
+					t.Fatalf("it counts %d of %d entries, or is wrong about %d", store.Len(), len(model), n)
+				}
+			},
+			"first": func(t *rapid.T) {
+				if table.hashed != nil || len(model) == 0 {
+					t.Skip("it has no first key")
+				}
+				if got, want := table.NextKey(""), slices.Min(slices.Collect(maps.Keys(model))); got != want {
+					t.Fatalf("the first key is %q, want %q", got, want)
 				}
 			},
 		})

@@ -358,7 +358,7 @@ func (s *Shard) Horizon(n *Node, most int) (key string) {
 		most = min(most, s.store.Portion())
 	}
 	table, clock, _ := n.dueTable()
-	if table == nil || table.Len() < most {
+	if table == nil || !table.HasAtLeast(most) {
 		return ""
 	}
 	reached := clock.Reached(s.context)

@@ -319,6 +319,12 @@ func (f *Flow) Restore(table int, key, stored string) bool {
 	return true
 }
 
+// RestoreInPlace is Restore for the other entries of a table that has got one. They are read when they are needed.
+func (f *Flow) RestoreInPlace(table int, stored keyed.InPlace) {
+	f.restored = true
+	f.store.Tables()[table].ReadInPlace(stored)
+}
+
 // Watermark returns the watermark of the query, in microseconds.
 func (f *Flow) Watermark() int64 { return f.context.Watermark }
 

@@ -160,7 +160,7 @@ func (g *Group) retain(c *Context, end int64, rest string, e value.Row) bool {
 	if !c.keeps || !g.Revisable || !c.corrects && c.Watermark < End {
 		return false
 	}
-	if g.closed.Len() >= 2*c.lateness.Limit() { // Expire only follows a whole Advance
+	if g.closed.HasAtLeast(2 * c.lateness.Limit()) { // Expire only follows a whole Advance
 		c.lateness.Evict(end + g.Clock.Delay)
 	}
 	if end <= g.floor(c) {
@@ -201,7 +201,7 @@ func (f *Flow) Expire(watermark int64) {
 	for _, g := range f.revisable {
 		for key := g.closed.NextKey(""); key != ""; key = g.closed.NextKey(key) {
 			end := value.IntAt(key) + g.Clock.Delay
-			if c.keeps && g.closed.Len() > c.lateness.Limit() && end <= watermark {
+			if c.keeps && g.closed.HasAtLeast(c.lateness.Limit()+1) && end <= watermark {
 				c.lateness.Evict(end)
 			}
 			if end > watermark || c.keeps && end > c.lateness.Floor() {

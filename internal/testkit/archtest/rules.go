@@ -58,7 +58,7 @@ var linkRules = []rule{
 // homes says which packages may import a library, so that an upgrade or a replacement concerns only them.
 var homes = map[string]string{
 	"github.com/aws/...":                  "cmd/internal/cloud/aws connectors/kafka internal/sys/s3client",
-	"github.com/cockroachdb/pebble/...":   "internal/spill/lsm",
+	"github.com/cockroachdb/pebble/...":   "internal/spill/lsm state/disk",
 	"github.com/expr-lang/...":            "connectors/expression",
 	"github.com/hashicorp/go-plugin/...":  "plugin adapters/goplugin internal/gosdk/pluginrpc",
 	"github.com/hashicorp/memberlist/...": "cluster/gossip",

@@ -64,6 +64,21 @@ func DecodeInto(buffer, text []byte) (content []byte, ok bool) {
 	return decoded, err == nil
 }
 
+var strict = base64.StdEncoding.Strict()
+
+// AppendExact appends the bytes of a string, if Append writes exactly that text for them. Otherwise it returns dst and false.
+func AppendExact(dst, text []byte) (_ []byte, ok bool) {
+	last := len(text) - 1
+	if last <= 0 || text[0] != '"' || text[last] != '"' {
+		return dst, false
+	}
+	decoded, err := strict.AppendDecode(dst, text[1:last])
+	if hasLineBreaks := Len(len(decoded)-len(dst)) != len(text); err != nil || hasLineBreaks {
+		return dst, false
+	}
+	return decoded, true
+}
+
 // three returns the four characters of three bytes.
 func three(a, b, c byte) uint32 {
 	return uint32(pairs[uint(a)<<4|uint(b)>>4]) | uint32(pairs[uint(b&15)<<8|uint(c)])<<16

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sys/durable"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
@@ -83,6 +84,34 @@ func (d *inDirectory) Load(each func(*state.Change) error) (uint64, error) {
 	return number, withWaysOn(err, d.dir)
 }
 
+// LoadSections implements launch.Sectioned.
+func (d *inDirectory) LoadSections(selects func(string) bool, memory int64, each func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+	withAdvice := func(s *spill.Section) {
+		newReader := s.NewReader
+		s.NewReader = func() spill.Reader { return advisingReader{newReader(), d.dir} }
+		section(s)
+	}
+	number, err := d.Store.LoadSections(disk.InPlace{Selects: selects, Memory: memory, Section: withAdvice}, each)
+	d.noteLoaded(number)
+	return number, withWaysOn(err, d.dir)
+}
+
+// advisingReader is a spill.Reader whose errors say how to continue after damage in a directory.
+type advisingReader struct {
+	spill.Reader
+	dir string
+}
+
+// Get implements spill.Reader.
+func (r advisingReader) Get(key string, visit func(*spill.Entry)) error {
+	return withWaysOn(r.Reader.Get(key, visit), r.dir)
+}
+
+// Scan implements spill.Reader.
+func (r advisingReader) Scan(from string, visit func(*spill.Entry) bool) error {
+	return withWaysOn(r.Reader.Scan(from, visit), r.dir)
+}
+
 // Commit implements host.Commits.
 func (d *inDirectory) Commit(number uint64, changes []state.Change) error {
 	err := d.followed.Commit(number, changes)
@@ -98,7 +127,7 @@ func (d *inDirectory) Commit(number uint64, changes []state.Change) error {
 
 // withWaysOn adds to an error about damage in a directory how to continue.
 func withWaysOn(err error, dir string) error {
-	if !errors.As(err, new(*disk.DamagedError)) {
+	if err == nil || !errors.As(err, new(*disk.DamagedError)) {
 		return err
 	}
 	return fmt.Errorf("%w; gstorm state %s --verify says from which checkpoint a run can resume, and what that repeats", err, dir)

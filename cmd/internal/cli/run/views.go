@@ -42,10 +42,15 @@ type followed struct {
 // Load implements host.Commits.
 func (f *followed) Load(each func(*state.Change) error) (uint64, error) {
 	number, err := f.Store.Load(each)
+	f.noteLoaded(number)
+	return number, err
+}
+
+// noteLoaded tells the views from which commit the run begins.
+func (f *followed) noteLoaded(number uint64) {
 	f.views.mu.Lock()
 	defer f.views.mu.Unlock()
 	f.views.number = number
-	return number, err
 }
 
 // Commit implements host.Commits.

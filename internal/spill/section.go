@@ -1,0 +1,57 @@
+package spill
+
+import "github.com/cespare/xxhash/v2"
+
+// Section is a table of a query's state in the last checkpoint that is read in place: its entries stay in the checkpoint's files until they are
+// needed. Its first entry is not part of it, and is restored like any other value.
+type Section struct {
+	Component string
+	Format    byte // see entrykey.Key, as for Table
+	Table     int
+	// Entries estimates their number, and Most is an upper bound of it.
+	Entries, Most int
+	// Numbers is above each Entry.Number.
+	Numbers int
+	// Sample has the entries for whose stored keys IsSampled holds.
+	Sample []Sampled
+	// NewReader returns a reader. It is only valid during the call that has passed the section.
+	NewReader func() Reader
+}
+
+// Entry is an entry of a Section. It is only valid during the visit.
+type Entry struct {
+	Key, Row []byte
+	Hash     uint16 // of its partition
+	Number   int    // no other entry of the section has it
+}
+
+// Reader reads a Section. Only one goroutine may use it at a time, and a visit must not call it.
+type Reader interface {
+	// Get visits the entry of a key, if there is one.
+	Get(key string, visit func(*Entry)) error
+	// Scan visits the entries from a key on in their order, while visit returns true.
+	Scan(from string, visit func(*Entry) bool) error
+	// Release says that the reader is no longer needed. The files are closed with the last one.
+	Release()
+}
+
+// InPlaceRestorer is a Keeper that can read its state in place.
+type InPlaceRestorer interface {
+	// RestoreInPlace is called after the last call of RestoreState, and before Restorer.Restored. It takes over the reader.
+	RestoreInPlace(*Section, Reader) error
+}
+
+// Sampled is the SampleHash of a stored key, and the size of that key and its value.
+type Sampled struct {
+	Hash uint64
+	Size int
+}
+
+// SampleBits is the number of leading zeros of a hash that is sampled.
+const SampleBits = 8
+
+// SampleHash returns the hash of a stored key by which it is sampled. Files have these hashes, so it must not change.
+func SampleHash(key string) uint64 { return xxhash.Sum64String(key) }
+
+// IsSampled reports whether the key with a SampleHash belongs to the sample.
+func IsSampled(hash uint64) bool { return hash>>(64-SampleBits) == 0 }
