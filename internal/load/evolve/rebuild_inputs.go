@@ -111,7 +111,7 @@ func (r *rebuilding) addEntries(id string) {
 			continue
 		}
 		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e) || slices.Contains(r.compared, id), Untimed: !r.hasEventTime(e.From)}
-		hasCurrentVersions := r.compared == nil && r.version.OnlyFeedsVersions(e.From) // a price that was just added may be valid for the history
+		hasCurrentVersions := r.version.OnlyFeedsVersions(e.From) // a price that was just added may be valid for the history
 		entry.Table = entry.Replayed && (r.upserts(e) || hasCurrentVersions) && !r.needsCut(e)
 		r.spec.Entries = append(r.spec.Entries, entry)
 		r.checkRelay(e)
@@ -136,7 +136,8 @@ func (r *rebuilding) replay(from string, table bool) {
 				r.doubt(consent.Source, "the history of spout %s includes what it has read from %s, and its source is %s now: %s has it read only that", id, secrets.URL(n.Earlier), secrets.URL(n.Target), flag(Reset, id))
 			}
 			earlier, twice := r.spec.Replays[id]
-			if hasPastRows := !r.isCaptured(id) && !n.of.ReloadsByDifference(); hasPastRows && r.compared != nil { // nothing after the cut may be read
+			hasPastRows := !r.isCaptured(id) && !n.of.ReloadsByDifference()
+			if isComparedAtCut := r.compared != nil && !r.version.OnlyFeedsVersions(id); hasPastRows && isComparedAtCut { // nothing after it may be read
 				table = false
 			}
 			r.spec.Replays[id] = plan.Replay{Range: r.rangeOf(id, table && (!twice || earlier.Table)), First: r.isLookedUp(id)}

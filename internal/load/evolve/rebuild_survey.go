@@ -188,7 +188,7 @@ func (g gaps) end() int64 {
 
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
 func (p *Plan) guardAgainst(missing gaps) {
-	p.rebuild.Lossy, p.hasGaps, p.hasEditedFile = true, true, missing.hasEdits
+	p.rebuild.Lossy, p.hasEditedFile = true, missing.hasEdits
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
 	precedesWrite := false // a range begins before the last file that is gone was written
@@ -393,10 +393,7 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 // Snapshots returns the spouts of the rebuild that give their current rows, and not those of the checkpoint. It follows Survey.
 func (p *Plan) Snapshots() []string { return p.snapshots }
 
-// HasGaps reports whether a part of the rebuild's history is gone. It follows Survey.
-func (p *Plan) HasGaps() bool { return p.hasGaps }
-
-// HasEditedFile reports whether one of those gaps is a file that is there in another version, which a replay leaves out. It follows Survey.
+// HasEditedFile reports whether a gap of the history is a file that is there in another version, which a replay leaves out. It follows Survey.
 func (p *Plan) HasEditedFile() bool { return p.hasEditedFile }
 
 // UndatedGaps returns what is gone of the history, if only --since says that it is before the range; otherwise "". It follows Survey.
@@ -487,7 +484,6 @@ type rebuildPlan struct {
 	snapshots     []string // see Snapshots
 	siblings      []string // see warnOfSiblings
 	undatedGaps   string   // see UndatedGaps
-	hasGaps       bool     // see HasGaps
 	hasEditedFile bool     // see HasEditedFile
 	comparesParts bool     // the user of Recompute has accepted gaps
 	isUnsurveyed  bool     // a source has not answered

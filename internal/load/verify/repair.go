@@ -153,8 +153,9 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		isEqual := output.Tables != nil && !output.Differs()
 		switch {
 		case !isEqual || !v.hasOpenWindows(output.id) || !slices.ContainsFunc(v.plan.Calls(), isShared):
-		case v.plan.HasGaps() && seemEditedByHand(differing): // its state may have what the rebuild would not give
-			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are, because only one row differs, and the history has gaps. If you have edited the code that leads to this table, add --rebuild %s yourself", output.Name))
+		case v.losses(append(slices.Clip(differing), output)) > v.losses(differing):
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are, because a part of their input may be gone. If you have edited the code that leads to this table, "+
+				"they close with results of the former code: verify with --since and the time at which they begin, or restore the input, so that the repair has --rebuild %s", output.Name))
 		default:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
 			others = append(others, output)
@@ -163,15 +164,29 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 	return others
 }
 
-// seemEditedByHand reports whether some outputs have too few differences for an edit of the code to be the likely cause.
-func seemEditedByHand(outputs []*Output) bool {
-	var different int64
-	for _, output := range outputs {
-		for _, table := range output.Tables {
-			different += table.Missing + table.Extra + table.Different
+// losses returns for how many reasons the rebuild of some outputs would lack input.
+func (v *verification) losses(outputs []*Output) (n int) {
+	for _, d := range v.planWith(v.repairSettings(outputs)).Doubts() {
+		if losesInput(d) {
+			n++
 		}
 	}
-	return different <= 1
+	return n
+}
+
+func losesInput(d consent.Doubt) bool { return d.Reason == consent.Gaps || d.Reason == consent.Totals }
+
+// repairSettings returns the settings of the rebuild that repairs some outputs.
+func (v *verification) repairSettings(outputs []*Output) gstorm.Config {
+	var edits []any
+	for _, output := range outputs {
+		edits = append(edits, evolve.Rebuild+" "+output.Name+" @verify")
+	}
+	settings := gstorm.Config{gstorm.StateEdits: edits}
+	if since := v.repairSince(outputs); since != "" {
+		settings[gstorm.RebuildSince] = since
+	}
+	return settings
 }
 
 // hasEndedInput reports whether the last run has closed its windows, as one with --catch-up does not.
@@ -208,19 +223,16 @@ func (v *verification) resnapshot(output *Output) {
 // rebuild repairs some outputs, with the flags that the plan of their rebuild needs.
 func (v *verification) rebuild(outputs []*Output) {
 	former := slices.Clone(v.report.Repair)
-	var edits []any
 	for _, output := range outputs {
 		v.addRepair("--rebuild", output.Name)
-		edits = append(edits, evolve.Rebuild+" "+output.Name+" @verify")
 	}
 	if v.inventory.IgnoresRebuilds() {
 		v.addRepair("--set", fmt.Sprintf("%s=after-%d", gstorm.RebuildID, v.report.Checkpoint))
 	}
-	settings := gstorm.Config{gstorm.StateEdits: edits}
 	if since := v.repairSince(outputs); since != "" {
-		settings[gstorm.RebuildSince] = since
 		v.addRepair("--since", since)
 	}
+	settings := v.repairSettings(outputs)
 	p := v.planWith(settings)
 	isStale := func(row evolve.Row) bool {
 		return row.Plan == evolve.IsContinued && slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })
@@ -245,8 +257,7 @@ func (v *verification) rebuild(outputs []*Output) {
 	}
 	var reasons consent.Set
 	for _, d := range p.Doubts() {
-		losesInput := d.Reason == consent.Gaps || d.Reason == consent.Totals // consent to compare is none to overwrite
-		if losesInput || !v.accepts(d.Reason) {
+		if losesInput(d) || !v.accepts(d.Reason) { // consent to compare is none to overwrite
 			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
 			if d.Reason == consent.Lookups && !slices.Contains(outputs[0].Notes, earlierRows) && v.repairSince(outputs) == "" {
 				outputs[0].Notes = append(outputs[0].Notes, earlierRows)

@@ -121,6 +121,8 @@ func (o *Output) describe(t rowdiff.Table) (lines []string) {
 	}
 	if t.Differs() {
 		head += fmt.Sprintf(": %d missing, %d extra and %d different, of %s", t.Missing, t.Extra, t.Different, rows)
+	} else if o.Skipped != "" {
+		head += ": no differences in " + rows
 	} else {
 		head += ": equal, " + rows
 	}
