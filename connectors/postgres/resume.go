@@ -100,8 +100,7 @@ func (c *changes) resume(ctx context.Context) error {
 		if err := table.refresh(ctx, c.db); err != nil {
 			return err
 		}
-		afresh := verdicts[i].remedy != noRemedy
-		if followsLog := !afresh || verdicts[i].reloads(); followsLog {
+		if followsLog := verdicts[i].remedy != accept; followsLog {
 			if err := c.checkActions(table, prepared.Actions); err != nil {
 				return err
 			}
@@ -114,7 +113,11 @@ func (c *changes) resume(ctx context.Context) error {
 		if err := c.warnOfComparisons(ctx, table, now); err != nil {
 			return err
 		}
-		if err := c.adopt(ctx, cmp.Or(c.source.shape(table), &shape{}), now, afresh || h.broken != ""); err != nil {
+		remedy := verdicts[i].remedy
+		if h.broken != "" {
+			remedy = accept
+		}
+		if err := c.adopt(ctx, cmp.Or(c.source.shape(table), &shape{}), now, remedy); err != nil {
 			return err
 		}
 	}

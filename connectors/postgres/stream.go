@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -143,7 +144,7 @@ func (c *changes) read(ctx context.Context, data []byte) (ended bool, messages [
 		if isRepeated := m.CommitLSN < c.sent.at; isRepeated { // after a lost connection, a later transaction may still be open
 			return true, nil, nil
 		}
-		return true, []broker.Message{{Commit: true}}, nil
+		return true, append([]broker.Message{{Commit: true}}, c.passBacklog()...), nil
 	case *pglogrepl.InsertMessage:
 		messages, err = c.take(ctx, m.RelationID, broker.Insert, m.Tuple, nil)
 	case *pglogrepl.UpdateMessage:
@@ -157,6 +158,17 @@ func (c *changes) read(ctx context.Context, data []byte) (ended bool, messages [
 		messages[i].Uncommitted = true
 	}
 	return false, messages, err
+}
+
+// passBacklog returns a mark after the current transaction if the spout has skipped its last change for a snapshot that follows the backlog. The
+// server sends the transaction again after that snapshot, whose segments drop nothing.
+func (c *changes) passBacklog() []broker.Message {
+	at := c.place()
+	at.at, at.number, at.half, at.committed = c.begun.FinalLSN, c.number, false, c.begun.CommitTime.UnixMicro()
+	if at.number == 0 || !at.after(c.sent) || !slices.ContainsFunc(c.tableNames(), c.source.Reloads.ReadsBacklog) {
+		return nil
+	}
+	return []broker.Message{c.mark(at)}
 }
 
 // skipsUnparsed counts the change of a row if its table is a sibling's, and reports whether it is. The table's OID follows the kind of message.

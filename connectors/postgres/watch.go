@@ -57,7 +57,7 @@ func (c *changes) watch(ctx context.Context, tables ...*relation) error {
 		if err := c.checkFields(ctx, table, was, &now); err != nil {
 			return err
 		}
-		if err := c.adopt(ctx, was, &now, verdict.remedy != noRemedy); err != nil {
+		if err := c.adopt(ctx, was, &now, verdict.remedy); err != nil {
 			return err
 		}
 		if !reflect.DeepEqual(was.Columns, now.Columns) || !slices.Equal(was.Key, now.Key) || !slices.Equal(was.Identity, now.Identity) {
@@ -181,8 +181,9 @@ func (c *changes) checkCatalogTypes(ctx context.Context, table *relation, was, n
 	return capture.CheckCatalogTypes(c.values, table.listed, changed)
 }
 
-// adopt completes a shape from the catalog with what only the spout knows. afresh is true if the table's rows do not follow from was and the log.
-func (c *changes) adopt(ctx context.Context, was, now *shape, afresh bool) (err error) {
+// adopt completes a shape from the catalog with what only the spout knows. With a remedy, the table's rows do not follow from was and the log.
+func (c *changes) adopt(ctx context.Context, was, now *shape, r remedy) (err error) {
+	afresh := r != noRemedy
 	now.Resnapshot = was.Resnapshot
 	for i := range now.Columns {
 		a := &now.Columns[i]
@@ -219,7 +220,7 @@ func (c *changes) adopt(ctx context.Context, was, now *shape, afresh bool) (err 
 			old.Gone = now.at
 		}
 		if now.part(old.OID) == nil && old.Gone >= c.progress.done() {
-			old.Accepted = old.Accepted || afresh
+			old.Accepted = old.Accepted || r == accept || r == sweep // a refresh would keep the rows of its unread changes
 			now.Parts = append(now.Parts, old)
 		}
 	}

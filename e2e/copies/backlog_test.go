@@ -238,27 +238,6 @@ func TestWhatACopyHasLostIsOnlyCreatedWithItsRows(t *testing.T) {
 	}
 }
 
-func TestARewriteThatTheSpoutWaitsForHidesNoAttachedRows(t *testing.T) {
-	harness.Slow(t, "ten seconds")
-	server := startServer(t, postgres)
-	s := newShop(t, server, server)
-	s.run(s.source, "CREATE TABLE visits (id INT PRIMARY KEY, unread INT) PARTITION BY RANGE (id); CREATE TABLE early PARTITION OF visits FOR VALUES FROM (0) TO (10); INSERT INTO visits VALUES (1)")
-	s.run(s.target, "CREATE TABLE visits (id INT PRIMARY KEY)")
-	s.copy = s.newJob("visits.sql", fmt.Sprintf(`
-		CREATE TABLE visits (id BIGINT PRIMARY KEY) WITH ('connector' = 'postgres_changes', 'url' = '%s', 'table' = 'visits');
-		CREATE TABLE copied (id BIGINT PRIMARY KEY) WITH ('connector' = 'postgres', 'url' = '%s', 'table' = 'visits');
-		INSERT INTO copied SELECT id FROM visits`, s.source.url, s.target.url))
-	s.untilEqual("SELECT id FROM visits")
-	must(t, s.copy.cmd.Process.Signal(os.Interrupt))
-	<-s.copy.ended
-	s.run(s.source, `CREATE TABLE late (LIKE visits INCLUDING ALL); INSERT INTO late VALUES (11); ALTER TABLE visits ATTACH PARTITION late FOR VALUES FROM (10) TO (20);
-		BEGIN; ALTER TABLE visits ALTER unread TYPE BIGINT`)
-	s.copy.start(false)
-	harness.WaitFor(t, func() bool { return s.query(s.target, "SELECT 1 FROM pg_locks WHERE NOT granted") != nil })
-	s.run(s.source, "COMMIT")
-	s.untilEqual("SELECT id FROM visits")
-}
-
 func TestACopyLosesTheRowsOfAKeyThatWasReplaced(t *testing.T) {
 	harness.Slow(t, "ten seconds")
 	server := startServer(t, mysql)

@@ -71,7 +71,11 @@ func (l *life) live() {
 		l.quietPoint()
 	}
 	for _, j := range l.jobs() {
-		if report, err := j.verify(); err != nil {
+		report, err := j.verify()
+		for tries := 0; strings.Contains(report, "loaded again meanwhile") && tries < 5; tries++ { // the last cascade may still be repaired
+			report, err = j.verify()
+		}
+		if err != nil {
 			l.t.Errorf("verify %s: %v\n%s", j.name, err, report)
 		}
 	}

@@ -85,7 +85,7 @@ func (c *comparer) exclude(ctx context.Context, written iter.Seq2[*gstorm.Tuple,
 			continue
 		}
 		if change.Operation == broker.Truncate || change.Operation == rowkind.SweepRows {
-			return fmt.Errorf("table %s was emptied or loaded again meanwhile", change.Table.ID)
+			return fmt.Errorf("table %s was emptied or loaded again meanwhile: verify again", change.Table.ID)
 		}
 		t, err := c.of(ctx, change.Table, change.Columns)
 		if err == nil && t.changed == nil {
