@@ -136,8 +136,7 @@ func (r *rebuilding) replay(from string, table bool) {
 				r.doubt(consent.Source, "the history of spout %s includes what it has read from %s, and its source is %s now: %s has it read only that", id, secrets.URL(n.Earlier), secrets.URL(n.Target), flag(Reset, id))
 			}
 			earlier, twice := r.spec.Replays[id]
-			hasPastRows := !r.isCaptured(id) && !n.of.ReloadsByDifference()
-			if isComparedAtCut := r.compared != nil && !r.version.OnlyFeedsVersions(id); hasPastRows && isComparedAtCut { // nothing after it may be read
+			if hasPastRows := !r.isCaptured(id) && !n.of.ReloadsByDifference(); hasPastRows && r.compared != nil { // nothing after the cut may be read
 				table = false
 			}
 			r.spec.Replays[id] = plan.Replay{Range: r.rangeOf(id, table && (!twice || earlier.Table)), First: r.isLookedUp(id)}

@@ -133,7 +133,8 @@ func (p *Plan) idleOthers() {
 		c := &p.Components[i]
 		isOutput := slices.ContainsFunc(p.Rebuild.Exits, func(e Exit) bool { return e.To == c.ID })
 		isComputed := func(other *Component) bool { return slices.Contains(p.Rebuild.Branch, other.ID) }
-		isLookedUp := c.Kind == gstorm.SpoutKind && c.Reloads() && p.visible.LeadsTo(c.ID, isComputed)
+		hasNewerRows := c.Reloads() || p.visible.OnlyFeedsVersions(c.ID) // that may be valid for the history
+		isLookedUp := c.Kind == gstorm.SpoutKind && hasNewerRows && p.visible.LeadsTo(c.ID, isComputed)
 		if isComputed(c) && !isOutput || isLookedUp {
 			continue
 		}
