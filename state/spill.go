@@ -54,7 +54,7 @@ func newSpilled(d *spill.Disk) *spilled {
 func (s *spilled) used() bool { return s != nil && s.space.Used() }
 
 // HasSpilled reports whether a key for which Find returns no place may have a value on disk.
-func (v *Values) HasSpilled() bool { return v.spilled.used() }
+func (v *Values) HasSpilled() bool { return v.spilled.used() || !v.unread.IsEmpty() }
 
 // Fetch is Find, but also reads a spilled value back into memory. It counts as a write of the table.
 func (v *Values) Fetch(key []byte) Place {
@@ -64,7 +64,7 @@ func (v *Values) Fetch(key []byte) Place {
 	}
 	value, written := v.spilled.read(key)
 	if value == nil {
-		return none
+		return Place(v.loadUnread(key))
 	}
 	i = v.add(hash)
 	v.set(i, key, value)
@@ -83,6 +83,9 @@ func (t *Table) Peek(state string, key []byte, now int64) any {
 		return v.At(p, now)
 	}
 	if value, written := v.spilled.read(key); value != nil && !v.ended(&entry{written: written}, now) {
+		return value
+	}
+	if value := v.peekUnread(key); value != nil {
 		return value
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/cell"
 )
 
@@ -181,8 +182,9 @@ type Values struct {
 	reported []uint32 // entries of deleted values that ChangesInUse has reported
 	swept    uint32   // where the sweep for expired values resumes
 
-	spilled *spilled // nil: all values stay in memory
-	varies  bool     // it can spill, and has had a Go value whose size does not follow from its type
+	spilled *spilled      // nil: all values stay in memory
+	unread  *spill.Unread // nil: the state is not read in place
+	varies  bool          // it can spill, and has had a Go value whose size does not follow from its type
 }
 
 // chunkSize is the number of entries that are allocated together.
@@ -287,6 +289,9 @@ func (v *Values) toWrite(key []byte, deletes bool) uint32 {
 	case deletes:
 		return uint32(v.Fetch(key))
 	default:
+		if i := v.loadUnread(key); i != none { // otherwise the stored value would come back after a delete
+			return i
+		}
 		return v.add(hash)
 	}
 }

@@ -2,11 +2,13 @@ package spill
 
 import "github.com/cespare/xxhash/v2"
 
-// Section is a table of a query's state in the last checkpoint that is read in place: its entries stay in the checkpoint's files until they are
-// needed. Its first entry is not part of it, and is restored like any other value.
+// Section is a table of a query, or a declared state, in the last checkpoint that is read in place: its entries stay in the checkpoint's files
+// until they are needed.
+// Its first entry is not part of it, and is restored like any other value.
 type Section struct {
 	Component string
-	Format    byte // see entrykey.Key, as for Table
+	State     string // the name of a declared state; "": the section is a query's
+	Format    byte   // of a query; see entrykey.Key, as for Table
 	Table     int
 	// Entries estimates their number, and Most is an upper bound of it.
 	Entries, Most int
@@ -20,7 +22,8 @@ type Section struct {
 
 // Entry is an entry of a Section. It is only valid during the visit.
 type Entry struct {
-	Key, Row []byte
+	Key, Row []byte // of a declared state, these are JSON
+	Written  int64  // in milliseconds since 1970
 	Hash     uint16 // of its partition
 	Number   int    // no other entry of the section has it
 }
@@ -50,8 +53,13 @@ type Sampled struct {
 // SampleBits is the number of leading zeros of a hash that is sampled.
 const SampleBits = 8
 
-// SampleHash returns the hash of a stored key by which it is sampled. Files have these hashes, so it must not change.
-func SampleHash(key string) uint64 { return xxhash.Sum64String(key) }
+// SampleHash returns the hash of a stored key in a state by which it is sampled. Files have these hashes, so it must not change.
+func SampleHash(state, key string) uint64 {
+	if state == "" {
+		return xxhash.Sum64String(key)
+	}
+	return xxhash.Sum64String(key) ^ xxhash.Sum64String(state)
+}
 
 // IsSampled reports whether the key with a SampleHash belongs to the sample.
 func IsSampled(hash uint64) bool { return hash>>(64-SampleBits) == 0 }

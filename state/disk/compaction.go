@@ -46,12 +46,14 @@ func (s *Store) compact(next uint64) {
 	f := s.files
 	size := f.logBytes()
 	needsBase := size > max(s.small, f.olderBytes()) && (f.number-f.logs[0].number >= s.few || size > busyLog)
+	isLarge := s.memory > 0 && f.olderBytes() >= s.large
+	fillsTable := s.memory > 0 && size >= max(s.sortedLog, int64(s.memory))
 	switch {
 	case size <= s.least: // the logs are empty, or the last attempt has failed
-	case s.sorts() && (size >= max(s.sortedLog, int64(s.memory)) || needsBase && len(f.tables) == 0):
-		s.replaceLogs(s.start, func(old *contents, number uint64) compacted { return makeTable(old, number, s.memory, fewestMerged) })
-	case !s.sorts() && needsBase:
-		s.replaceLogs(s.start, makeBase)
+	case fillsTable, isLarge && f.base != nil && needsBase:
+		s.replaceByTable(s.start, fewestMerged)
+	case !isLarge && needsBase:
+		s.replaceLogs(s.start, 1, makeBase)
 	}
 	every := uint64(max(fewestUnverified, f.olderBytes()/verifiedPerCommit))
 	if isDue := len(f.tables) > 0 && f.number/every != next/every; isDue && s.making == nil {
@@ -60,7 +62,7 @@ func (s *Store) compact(next uint64) {
 	}
 }
 
-// sorts reports whether the logs become tables.
+// sorts reports whether the logs become a table when the store is closed.
 func (s *Store) sorts() bool {
 	f := s.files
 	return s.memory > 0 && (len(f.tables) > 0 || f.olderBytes()+f.logBytes() >= s.large)
@@ -79,22 +81,26 @@ func (s *Store) sortLogs() {
 		s.fail(err)
 		return
 	}
-	s.replaceLogs(func(job func()) { job() }, func(old *contents, number uint64) compacted {
-		return makeTable(old, number, s.memory, fewestMergedAtClose)
-	})
+	s.replaceByTable(func(job func()) { job() }, fewestMergedAtClose)
 	s.finish(true)
 }
 
-// replaceLogs begins a new log, and has replace make a file of the commits before it, up to a number.
-func (s *Store) replaceLogs(start func(func()), replace func(old *contents, number uint64) compacted) {
+// replaceByTable is replaceLogs with makeTable. The next log has its format, because earlier versions ignore tables, and would call the state damaged.
+func (s *Store) replaceByTable(start func(func()), fewest int) {
+	memory := s.memory
+	s.replaceLogs(start, tableFormat, func(old *contents, number uint64) compacted { return makeTable(old, number, memory, fewest) })
+}
+
+// replaceLogs begins a new log with at least some format, and has replace make a file of the commits before it, up to a number.
+func (s *Store) replaceLogs(start func(func()), format int, replace func(old *contents, number uint64) compacted) {
 	f := s.files
 	var err error
 	if last := f.logs[len(f.logs)-1]; last.size > last.begin { // otherwise the commit for which it was made has failed
 		err = s.newLog()
 	}
 	before := len(f.logs) - 1
-	if err == nil && s.sorts() { // earlier versions ignore tables, and would call the state damaged
-		err = f.logs[before].raise(tableFormat)
+	if err == nil {
+		err = f.logs[before].raise(format)
 	}
 	if err != nil {
 		s.fail(err)

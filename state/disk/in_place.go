@@ -23,15 +23,15 @@ const (
 
 // InPlace says which state a run reads in place.
 type InPlace struct {
-	// Selects reports whether a component's state may stay in the files.
-	Selects func(component string) bool
+	// Selects reports whether a state may stay in the files. That of a query has no name.
+	Selects func(component, state string) bool
 	// Memory is how many bytes the store may use to sort changes.
 	Memory int64
 	// Section gets each section that is left in the files.
 	Section func(*spill.Section)
 }
 
-// LoadSections is Load, but leaves the large tables of some queries in the files, if these are sorted. Their sections can be read until the next
+// LoadSections is Load, but leaves the large sections of some states in the files, if these are sorted. They can be read until the next
 // call, or Close. From now on the store sorts a large state, so the directory gets format 3.
 func (s *Store) LoadSections(o InPlace, f func(*state.Change) error) (number uint64, err error) {
 	s.finish(true)
@@ -54,7 +54,8 @@ func (s *Store) LoadSections(o InPlace, f func(*state.Change) error) (number uin
 	}
 	return s.files.number, scanTables(s.files.tables, d, load, func(first *entry) (bool, error) {
 		_, form, _, _ := splitValue(first.value) // it was decoded
-		if isOfQuery := form == decodedValue; !isOfQuery || s.shared.sizeOf(d.prefix).Bytes <= s.smallSection || !o.Selects(d.section.component) {
+		isLarge := s.shared.sizeOf(d.prefix).Bytes > s.smallSection
+		if !isLarge || form != d.section.valueForm() || !o.Selects(d.section.component, d.section.state) {
 			return false, nil
 		}
 		section, err := s.shared.section(d.section, first)
@@ -104,16 +105,17 @@ func (s *sharedTables) sizeOf(prefix []byte) (sum sectionSize) {
 func (s *sharedTables) section(id sectionID, first *entry) (*spill.Section, error) {
 	prefix, from := id.prefix(), string(first.key)+"\x00"
 	size := s.sizeOf(prefix)
-	section := &spill.Section{Component: id.component, Format: id.format, Table: id.table, Entries: size.Values - 1, Most: size.Values - 1, Numbers: size.Entries}
-	section.NewReader = func() spill.Reader { return s.newReader(prefix, from[len(prefix):]) }
+	section := &spill.Section{Component: id.component, State: id.state, Format: id.format, Table: id.table, Entries: size.Values - 1, Most: size.Values - 1, Numbers: size.Entries}
+	form := id.valueForm()
+	section.NewReader = func() spill.Reader { return s.newReader(prefix, form, from[len(prefix):]) }
 
 	id.space = sampleSpace
 	samplePrefix, m := id.prefix(), mergeTables(s.tables)
 	err := m.each(samplePrefix, func(e *entry, _ int) bool {
 		hash, isInSample := bytes.CutPrefix(e.key, samplePrefix)
 		if isInSample && !e.isDelete && len(hash) == 8 {
-			bytes, _ := binary.Uvarint(e.value) // it is only for statistics
-			section.Sample = append(section.Sample, spill.Sampled{Hash: binary.BigEndian.Uint64(hash), Size: int(bytes)})
+			size, _ := binary.Uvarint(e.value) // it is only for statistics
+			section.Sample = append(section.Sample, spill.Sampled{Hash: binary.BigEndian.Uint64(hash), Size: int(size)})
 		}
 		return isInSample
 	})
@@ -123,10 +125,10 @@ func (s *sharedTables) section(id sectionID, first *entry) (*spill.Section, erro
 	return section, cmp.Or(err, m.close())
 }
 
-func (s *sharedTables) newReader(prefix []byte, lowest string) *sectionReader {
+func (s *sharedTables) newReader(prefix []byte, form byte, lowest string) *sectionReader {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := &sectionReader{shared: s, prefix: prefix, lowest: lowest}
+	r := &sectionReader{shared: s, prefix: prefix, form: form, lowest: lowest}
 	numbered := 0
 	for _, t := range s.tables {
 		if entries := t.sizeOf(prefix).Entries; entries > 0 {
@@ -173,6 +175,7 @@ func (s *sharedTables) closeIfUnread() {
 type sectionReader struct {
 	shared       *sharedTables
 	prefix       []byte
+	form         byte     // of the values
 	lowest       string   // the entries begin with this key
 	tables       []*table // that have the section
 	firstNumbers []int    // what spill.Entry.Number counts from in each
@@ -195,11 +198,11 @@ func (r *sectionReader) begin(key string) error {
 
 // convert returns an entry of one of the tables.
 func (r *sectionReader) convert(e *entry, table int) (*spill.Entry, error) {
-	_, form, row, err := splitValue(e.value)
-	if err != nil || form != decodedValue {
+	written, form, row, err := splitValue(e.value)
+	if err != nil || form != r.form {
 		return nil, r.tables[table].damaged(errEntry)
 	}
-	r.current = spill.Entry{Key: e.key[len(r.prefix):], Row: row, Hash: e.hash, Number: r.firstNumbers[table] + e.number}
+	r.current = spill.Entry{Key: e.key[len(r.prefix):], Row: row, Written: written, Hash: e.hash, Number: r.firstNumbers[table] + e.number}
 	return &r.current, nil
 }
 

@@ -181,7 +181,7 @@ func scanTables(tables []*table, d *decoder, f func(*state.Change, []byte) error
 	return nil
 }
 
-// after returns the lowest key above all of a query's section. The last byte of its prefix ends a uvarint, and so is not the highest.
+// after returns the lowest key above all of a section. The last byte of its prefix is plainFormat or ends a uvarint, and so is not the highest.
 func after(prefix []byte) []byte {
 	end := slices.Clone(prefix)
 	end[len(end)-1]++

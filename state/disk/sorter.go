@@ -62,7 +62,7 @@ func (s *sorter) add(c *state.Change, key []byte) error {
 		s.value = appendValue(s.value, c, isOfQuery)
 	}
 	s.put(id, name, hash)
-	if isOfQuery {
+	if id.isSearched() {
 		s.sample(id, c, key)
 	}
 	if s.bytes < s.memory {
@@ -71,9 +71,9 @@ func (s *sorter) add(c *state.Change, key []byte) error {
 	return s.writeRun()
 }
 
-// sample adds a change of a query to the sample of its section, if it belongs there.
+// sample adds a change to the sample of its section, if it belongs there.
 func (s *sorter) sample(id sectionID, c *state.Change, key []byte) {
-	hash := spill.SampleHash(box.View(key))
+	hash := spill.SampleHash(c.State, box.View(key))
 	if !spill.IsSampled(hash) {
 		return
 	}

@@ -48,7 +48,7 @@ type table struct {
 type summary struct {
 	FilterAt int64         `json:"filter_at"` // where the sstable ends
 	Footer   uint32        `json:"footer"`    // the CRC-32C of its last footerSize bytes
-	Sections []sectionSize `json:"sections"`  // those of queries, and their samples
+	Sections []sectionSize `json:"sections"`  // see sectionID.isSearched
 }
 
 // sectionSize has the numbers of a section in one table, or their sums.

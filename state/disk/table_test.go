@@ -53,7 +53,7 @@ func loadSections(s *Store, f func(*state.Change) error) (number uint64, firsts 
 		sections, readers = append(sections, section), append(readers, section.NewReader())
 		firsts[fmt.Sprint(last.Table, last.Name)] = true
 	}
-	number, err = s.LoadSections(InPlace{Selects: func(string) bool { return true }, Section: note}, func(c *state.Change) error {
+	number, err = s.LoadSections(InPlace{Selects: func(_, name string) bool { return name == "" }, Section: note}, func(c *state.Change) error {
 		last.Parse([]byte(c.Key))
 		return f(c)
 	})
@@ -225,7 +225,7 @@ func TestSectionsOutlastMerges(t *testing.T) {
 	var section *spill.Section
 	var reader spill.Reader
 	note := func(s *spill.Section) { section, reader = s, s.NewReader() }
-	if _, err := s.LoadSections(InPlace{Selects: func(string) bool { return true }, Section: note}, func(*state.Change) error { return nil }); err != nil {
+	if _, err := s.LoadSections(InPlace{Selects: func(_, name string) bool { return name == "" }, Section: note}, func(*state.Change) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 60 {
@@ -239,6 +239,22 @@ func TestSectionsOutlastMerges(t *testing.T) {
 	mustClose(t, s)
 	if tables, _ := filepath.Glob(filepath.Join(dir, "*"+tableSuffix)); len(tables) > fewestMergedAtClose || slices.Contains(tables, filepath.Join(dir, "0-1.table")) {
 		t.Errorf("the tables are %v", tables)
+	}
+}
+
+func TestADeclaredStateIsASectionWithItsTexts(t *testing.T) {
+	dir, _ := sortedDirectory(t, threeCommits()...)
+	s := mustOpen(t, dir)
+	sortAlways(s)
+	var reader spill.Reader
+	var loaded, unread []string
+	o := InPlace{Selects: func(_, name string) bool { return name == "items" }, Section: func(s *spill.Section) { reader = s.NewReader() }}
+	_, err := s.LoadSections(o, func(c *state.Change) error { loaded = append(loaded, c.Key); return nil })
+	if err == nil {
+		err = reader.Get(`["u2"]`, func(e *spill.Entry) { unread = append(unread, string(e.Row), fmt.Sprint(e.Written)) })
+	}
+	if mustClose(t, s); err != nil || len(loaded) != 5 || !slices.Equal(unread, []string{"2", "1700000000000"}) {
+		t.Errorf("it loads %v, and reads %v: %v", loaded, unread, err)
 	}
 }
 

@@ -52,7 +52,7 @@ type tableWriter struct {
 	sst      sstable.RawWriter
 	filter   pebble.FilterWriter // nil: there are too many entries
 	filtered int
-	sections []sectionSize // of queries
+	sections []sectionSize // see sectionID.isSearched
 	section  *sectionSize  // of the last entry; nil: there is none
 	isListed bool          // it is among sections
 }
@@ -83,7 +83,7 @@ func (w *tableWriter) add(e *entry) error {
 // begin begins the section of a key.
 func (w *tableWriter) begin(key []byte) error {
 	id, length, err := sectionOf(key)
-	w.section, w.isListed = &sectionSize{Prefix: slices.Clone(key[:length])}, id.format != plainFormat
+	w.section, w.isListed = &sectionSize{Prefix: slices.Clone(key[:length])}, id.isSearched()
 	if w.isListed {
 		w.sections = append(w.sections, *w.section)
 		w.section = &w.sections[len(w.sections)-1]

@@ -35,7 +35,7 @@ type Store interface {
 
 // InPlaceStore is an optional interface of a store.
 type InPlaceStore interface {
-	// LoadInPlace replaces Load. It may leave tables of queries in its files, and calls section with each after its first value.
+	// LoadInPlace replaces Load. It may leave parts of the state in its files, and calls section with each after its first value.
 	LoadInPlace(f func(*state.Change) error, section func(*spill.Section)) (number uint64, err error)
 }
 

@@ -1,7 +1,6 @@
 package checkpoint
 
 import (
-	"hash/maphash"
 	"math/bits"
 
 	"github.com/gstorm/gstorm/internal/spill"
@@ -15,8 +14,6 @@ const (
 	largeValue = 4 << 10
 )
 
-var sizeSeed = maphash.MakeSeed()
-
 // stateSize follows the size of one component's stored values through their changes. Tables hold Go values and windows hold their
 // own, so only a checkpoint knows how large they are. Tracking every key would add much to the memory of a large state.
 type stateSize struct {
@@ -29,10 +26,7 @@ func newStateSize() *stateSize { return &stateSize{small: map[uint64]int{}, larg
 
 // apply records that a value was written or deleted.
 func (s *stateSize) apply(c *state.Change) {
-	hash := spill.SampleHash(c.Key)
-	if c.State != "" {
-		hash ^= maphash.String(sizeSeed, c.State)
-	}
+	hash := spill.SampleHash(c.State, c.Key)
 	sampled := bits.LeadingZeros64(hash) >= s.level
 	if size, ok := s.large[hash]; ok {
 		s.largeBytes -= size

@@ -17,7 +17,6 @@ import (
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
-	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -278,16 +277,6 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 		}
 	}
 	return true, w.Spiller.MakeRoom(len(change.Key) + len(change.Value))
-}
-
-// RestoreSection implements checkpoint.Tasks. Each task of the query gets a reader, and takes the entries of its own keys.
-func (w *Env) RestoreSection(section *spill.Section) {
-	for _, id := range w.Plan.Component(section.Component).TaskIDs {
-		if w.Has(id) {
-			m := w.Tasks[id].Memory
-			m.sections = append(m.sections, storedSection{section, section.NewReader()})
-		}
-	}
 }
 
 func (w *Env) restorePosition(c *plan.Component, change *state.Change) error {

@@ -94,12 +94,6 @@ type keeper interface {
 	RestoreState(key string, value json.RawMessage) error
 }
 
-// storedSection is a part of a keeper's state that is read in place.
-type storedSection struct {
-	*spill.Section
-	reader spill.Reader
-}
-
 // newMemory returns the memory of a new task.
 func newMemory(c *plan.Component, index int) *Memory {
 	m := &Memory{name: strconv.Itoa(index), keyed: hasKeys(c)}
@@ -468,21 +462,6 @@ func (m *Memory) resume(component any, restored func() error) error {
 		err = guard.Call(r.Restored)
 	}
 	return err
-}
-
-// restoreSections gives a keeper the parts of its state that are read in place.
-func (m *Memory) restoreSections(component any) error {
-	restorer, canRestore := component.(spill.InPlaceRestorer)
-	for _, s := range m.sections {
-		if !canRestore || !m.spills {
-			return fmt.Errorf("its stored table %d can't be read in place", s.Table)
-		}
-		if err := guard.Call(func() error { return restorer.RestoreInPlace(s.Section, s.reader) }); err != nil {
-			return fmt.Errorf("restore the state: %w", err)
-		}
-	}
-	m.sections = nil
-	return nil
 }
 
 // Text returns the JSON text of a state; nil: it has no value. It holds the lock for it, because the bolt uses the memory of values again.

@@ -151,9 +151,9 @@ func (t *Task) StateEntries() int {
 	m.Mutex.Lock()
 	defer m.Mutex.Unlock()
 	if m.Timers != nil {
-		return m.Table.Len() + m.Timers.table.Len()
+		return m.Table.Len() + m.Table.Unread() + m.Timers.table.Len()
 	}
-	return m.Table.Len()
+	return m.Table.Len() + m.Table.Unread()
 }
 
 // SetOperators publishes the figures of the task's operators, without secrets. Any goroutine may call it.

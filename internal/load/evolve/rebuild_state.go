@@ -79,14 +79,14 @@ func forwards(role plan.Role, phase plan.Phase) bool {
 // Rebuild returns the rebuild that the version begins or resumes; nil: there is none.
 func (p *Plan) Rebuild() *plan.Rebuild { return p.rebuild }
 
-// KeepsValuesOf reports whether Convert passes on each value that a built-in bolt keeps, as it is.
-func (p *Plan) KeepsValuesOf(id string) bool {
+// KeepsValuesOf reports whether Convert passes on each value of a bolt's state as it is. name is "" for what a built-in bolt keeps.
+func (p *Plan) KeepsValuesOf(id, name string) bool {
 	t := p.routes[id]
 	if t == nil || p.rebuild != nil || len(p.shared.leaving) > 0 {
 		return false
 	}
 	isConverted := t.own != nil || t.whole != nil || t.order != nil || t.retyping != nil
-	return !isConverted && t.states[""] == route{id, "", true}
+	return !isConverted && t.states[name] == route{id, name, true}
 }
 
 // Convert calls put with what a stored value becomes: nothing, one value or several. used is false for those that are stored, but not given to

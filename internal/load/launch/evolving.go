@@ -16,6 +16,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/value/collection"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -26,10 +27,10 @@ type Selective interface {
 	LoadSelected(of selection.Selection, f func(*state.Change) error) (number uint64, err error)
 }
 
-// Sectioned is an optional interface of host.Commits that can leave the large tables of queries in its files.
+// Sectioned is an optional interface of host.Commits that can leave large parts of the state in its files.
 type Sectioned interface {
 	// LoadSections is Load without the values that section gets; see disk.Store.LoadSections. memory is for sorting.
-	LoadSections(selects func(component string) bool, memory int64, f func(*state.Change) error, section func(*spill.Section)) (number uint64, err error)
+	LoadSections(selects func(component, state string) bool, memory int64, f func(*state.Change) error, section func(*spill.Section)) (number uint64, err error)
 }
 
 // sortingShare is the part of the state's memory budget with which a store sorts its changes, and mostSorting its limit in bytes.
@@ -61,8 +62,8 @@ func newEvolving(commits host.Commits, p *plan.Plan, letters *deadletters.List, 
 		e.own, e.leads = selection.Of(p, o.Share.Tasks), slices.Contains(o.Share.Tasks, 1)
 	}
 	_, isSectioned := commits.(Sectioned)
-	hasQuery := slices.ContainsFunc(p.Components, func(c plan.Component) bool { return c.IsStatefulQuery() })
-	if !isSectioned || !hasQuery || o.Spill == nil {
+	gainsFromSorting := slices.ContainsFunc(p.Components, func(c plan.Component) bool { return statesInPlace(&c) != nil })
+	if !isSectioned || !gainsFromSorting || o.Spill == nil {
 		return e
 	}
 	if spills := budget.OfWorker(p.Config, o.SpillDir, o.Spill); spills != nil { // what is read in place must be able to spill
@@ -71,8 +72,8 @@ func newEvolving(commits host.Commits, p *plan.Plan, letters *deadletters.List, 
 	return e
 }
 
-// readInPlace is read, but leaves the large tables of some queries to section. selects may be nil for none.
-func (e *evolving) readInPlace(of selection.Selection, selects func(string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+// readInPlace is read, but leaves the large parts of some states to section. selects may be nil for none.
+func (e *evolving) readInPlace(of selection.Selection, selects func(component, state string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
 	if e.sorting == 0 || selects == nil {
 		return e.read(of, f)
 	}
@@ -108,17 +109,30 @@ func (e *evolving) LoadInPlace(f func(*state.Change) error, section func(*spill.
 	return e.load(e.staysInPlace, f, section)
 }
 
-// staysInPlace reports whether a component is a query that can read its stored values as they are.
-func (e *evolving) staysInPlace(id string) bool {
-	c := e.wired.Component(id)
-	if c == nil || !c.IsStatefulQuery() {
-		return false
-	}
-	concurrency, _, _ := c.Config.Int(gstorm.Concurrency) // it was validated
-	return concurrency <= 1 && !e.converts && e.plan.KeepsValuesOf(id)
+// staysInPlace reports whether a component can read the stored values of a state as they are.
+func (e *evolving) staysInPlace(id, name string) bool {
+	return !e.converts && slices.Contains(statesInPlace(e.wired.Component(id)), name) && e.plan.KeepsValuesOf(id, name)
 }
 
-func (e *evolving) load(inPlace func(string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+// statesInPlace returns the states that a component can read in place: "" for that of a query, and the declared ones that are neither collections
+// nor have a time to live. c may be nil.
+func statesInPlace(c *plan.Component) (names []string) {
+	if c == nil || c.Kind != gstorm.BoltKind {
+		return nil
+	}
+	if concurrency, _, _ := c.Config.Int(gstorm.Concurrency); c.IsStatefulQuery() && concurrency <= 1 { // it was validated
+		return []string{""}
+	}
+	declared, _ := c.Config[gstorm.States].(map[string]any)
+	for name, options := range declared {
+		if settings, _ := options.(map[string]any); settings["ttl"] == nil && collection.KindOf(options) == "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (e *evolving) load(inPlace func(component, state string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
 	of := e.own
 	if e.converts {
 		of = nil // keys and components may change
@@ -147,8 +161,11 @@ func (e *evolving) load(inPlace func(string) bool, f func(*state.Change) error, 
 func (e *evolving) makePlan(connectors evolve.Surveyor) (err error) {
 	inv := &evolve.Inventory{}
 	_, isPartial := e.Commits.(Selective)
-	ofAny, leaveOut := func(string) bool { return true }, func(*spill.Section) { isPartial = true }
-	if e.loaded, err = e.readInPlace(selection.Of(e.version, nil), ofAny, inv.Add, leaveOut); err != nil {
+	leaveOut := func(*spill.Section) { isPartial = true }
+	isOnlyCounted := func(id, name string) bool { // the version lacks the bolts of its shared views so far
+		return name == "" || slices.Contains(statesInPlace(e.version.Component(id)), name)
+	}
+	if e.loaded, err = e.readInPlace(selection.Of(e.version, nil), isOnlyCounted, inv.Add, leaveOut); err != nil {
 		return err
 	}
 	if e.converts = !inv.Unchanged(e.version); isPartial && e.converts {

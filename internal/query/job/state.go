@@ -12,7 +12,6 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/spill"
-	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/base64text"
@@ -189,18 +188,17 @@ func (k *keeper) RestoreInPlace(section *spill.Section, reader spill.Reader) (er
 		return fmt.Errorf("the stored %s belongs to another query", name)
 	}
 	table := &k.storedTables()[found.table]
-	stored := keyed.InPlace{Section: section, Reader: reader, Tasks: 1}
+	share := spill.Share{Section: section, Reader: reader, Tasks: 1}
 	if k.peers != nil && !table.Shared {
-		stored.Tasks = k.peers.Count
+		share.Tasks = k.peers.Count
 	}
-	stored.Owns = func(e *spill.Entry) bool { return k.restores(table, storedKey{hash: e.Hash}, nil) }
-	stored.Check = func(e *spill.Entry) error {
+	share.Owns = func(e *spill.Entry) bool { return k.restores(table, storedKey{hash: e.Hash}, nil) }
+	k.flow.RestoreInPlace(found.table, share, func(e *spill.Entry) error {
 		if !value.IsRow(box.View(e.Row)) || table.Hash(box.View(e.Key)) != e.Hash {
 			return fmt.Errorf("the stored value of %q in %s is damaged, or belongs to another query: rebuild the query", e.Key, name)
 		}
 		return nil
-	}
-	k.flow.RestoreInPlace(found.table, stored)
+	})
 	return nil
 }
 

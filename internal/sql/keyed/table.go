@@ -86,7 +86,7 @@ func (t *Table) InMemory() int { return t.tree.len() + t.hashed.len() }
 func (t *Table) HasSpilled() bool { return t.spilled != nil || t.inPlace != nil }
 
 // Len returns the number of entries. While the table is read in place, that is an estimate, but 0 only for an empty table. See HasAtLeast.
-func (t *Table) Len() int { return t.lenLoaded() + t.inPlace.len() }
+func (t *Table) Len() int { return t.lenLoaded() + t.lenUnread() }
 
 func (t *Table) lenLoaded() int {
 	if t.spilled != nil {

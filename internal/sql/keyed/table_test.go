@@ -36,7 +36,8 @@ func TestATableIsAMap(t *testing.T) {
 				}
 			}
 			section := spilltest.Section(entries, rapid.IntRange(0, 500).Draw(t, "estimate"))
-			table.ReadInPlace(InPlace{section, section.NewReader(), 1, func(e *spill.Entry) bool { return e.Hash > 0 }, func(*spill.Entry) error { return nil }})
+			share := spill.Share{Section: section, Reader: section.NewReader(), Tasks: 1, Owns: func(e *spill.Entry) bool { return e.Hash > 0 }}
+			table.ReadInPlace(share, func(*spill.Entry) error { return nil })
 		} else {
 			keys = rapid.StringMatching(`[a-c][ab]?`)
 		}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sql/budget"
 	"github.com/gstorm/gstorm/internal/sql/keyed"
 	"github.com/gstorm/gstorm/internal/sql/value"
@@ -319,10 +320,10 @@ func (f *Flow) Restore(table int, key, stored string) bool {
 	return true
 }
 
-// RestoreInPlace is Restore for the other entries of a table that has got one. They are read when they are needed.
-func (f *Flow) RestoreInPlace(table int, stored keyed.InPlace) {
+// RestoreInPlace is Restore for the other entries of a table that has got one. They are read when they are needed; see keyed.Table.ReadInPlace.
+func (f *Flow) RestoreInPlace(table int, share spill.Share, check func(*spill.Entry) error) {
 	f.restored = true
-	f.store.Tables()[table].ReadInPlace(stored)
+	f.store.Tables()[table].ReadInPlace(share, check)
 }
 
 // Watermark returns the watermark of the query, in microseconds.
