@@ -229,13 +229,15 @@ func (p *Plan) guardAgainst(missing gaps) {
 	case missing.hasEdits:
 		advice = ". A file that was edited is only read again with --reset-state SPOUT"
 	case precedesWrite && canLimit:
+		p.safeSince = p.firstSince(missing.written + timerange.MostEast.Milliseconds())
 		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
-			time.UnixMilli(missing.written).UTC().Format(time.RFC3339), p.firstSince(missing.written+timerange.MostEast.Milliseconds()))
+			time.UnixMilli(missing.written).UTC().Format(time.RFC3339), p.safeSince)
 	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
 	case canLimit && missing.until > 0 && p.lacksOpenRows(missing):
 		advice = ". No --since avoids that, because rows that are still open have lost input: restore it, or leave their table out of the rebuild"
 	case canLimit && missing.until > 0:
-		advice = ". --since " + p.firstSince(missing.until) + ", or a later time, leaves the rows before it as they are"
+		p.safeSince = p.firstSince(missing.until)
+		advice = ". --since " + p.safeSince + ", or a later time, leaves the rows before it as they are"
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
@@ -393,6 +395,9 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 // Snapshots returns the spouts of the rebuild that give their current rows, and not those of the checkpoint. It follows Survey.
 func (p *Plan) Snapshots() []string { return p.snapshots }
 
+// SafeSince returns the earliest --since with which the rebuild would not lack input; "": it lacks none, or no such time is known. It follows Survey.
+func (p *Plan) SafeSince() string { return p.safeSince }
+
 // HasEditedFile reports whether a gap of the history is a file that is there in another version, which a replay leaves out. It follows Survey.
 func (p *Plan) HasEditedFile() bool { return p.hasEditedFile }
 
@@ -485,6 +490,7 @@ type rebuildPlan struct {
 	siblings      []string // see warnOfSiblings
 	undatedGaps   string   // see UndatedGaps
 	hasEditedFile bool     // see HasEditedFile
+	safeSince     string   // see SafeSince
 	comparesParts bool     // the user of Recompute has accepted gaps
 	isUnsurveyed  bool     // a source has not answered
 

@@ -152,16 +152,27 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		}
 		isEqual := output.Tables != nil && !output.Differs()
 		switch {
-		case !isEqual || !v.hasOpenWindows(output.id) || !slices.ContainsFunc(v.plan.Calls(), isShared):
+		case !slices.ContainsFunc(v.plan.Calls(), isShared):
+		case output.Tables == nil && output.lacksInput:
+			output.Notes = append(output.Notes, laterRepair(output.Name, output.safeSince))
+		case !isEqual || !v.hasOpenWindows(output.id):
 		case v.losses(append(slices.Clip(differing), output)) > v.losses(differing):
-			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves them as they are, because a part of their input may be gone. If you have edited the code that leads to this table, "+
-				"they close with results of the former code: verify with --since and the time at which they begin, or restore the input, so that the repair has --rebuild %s", output.Name))
+			output.Notes = append(output.Notes, laterRepair(output.Name, v.planWith(v.repairSettings([]*Output{output})).SafeSince()))
 		default:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
 			others = append(others, output)
 		}
 	}
 	return others
+}
+
+// laterRepair returns the note for a table with results of repaired code that the repair leaves out. since is the earliest that it can have; "": unknown.
+func laterRepair(name, since string) string {
+	const cause = "it has results of the same code, but the repair leaves it out, because a part of its input may be gone. If you have edited that code, its open rows stay wrong too: "
+	if since == "" {
+		return cause + "restore the input, and add --rebuild " + name
+	}
+	return fmt.Sprintf("%safter the repair, run the job with --rebuild %s --since %s", cause, name, since)
 }
 
 // losses returns for how many reasons the rebuild of some outputs would lack input.

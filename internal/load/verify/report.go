@@ -47,10 +47,12 @@ type Output struct {
 	caveats      []string // the notes if it differs
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool
+	safeSince    string // see evolve.Plan.SafeSince
 	reliableFrom string // the first time after the earliest result, if the table has older rows
 
 	isRestored        bool // its target lacks batches that the checkpoint knows as written
 	hasEarlierLookups bool // see evolve.EarlierLookups
+	lacksInput        bool // a part of the history that it needs is gone
 	mayLoseRows       bool // its extra rows may be right ones, whose input is gone
 	hasNewFailures    bool // code before it has failed on more tuples than the job has dead letters of
 }
