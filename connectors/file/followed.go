@@ -25,12 +25,13 @@ const busyPoll = 100 * time.Millisecond
 // followed is the source of the lines of growing files; it never ends. A file's first record decides which task reads
 // it, because renaming, copying and compressing do not change that.
 type followed struct {
-	patterns []string
-	atEnd    bool // begin existing files at their ends
-	every    time.Duration
-	limits   line.Limits
-	table    tableMode
-	keyed    *keyedlog.Check // nil: the rows have no key
+	patterns   []string
+	atEnd      bool // begin existing files at their ends
+	every      time.Duration
+	limits     line.Limits
+	table      tableMode
+	keyed      *keyedlog.Check // nil: the rows have no key
+	hasChanges bool            // the records update and delete rows, also if the spout does not know their key
 
 	task    *gstorm.TaskContext
 	counted line.Limits     // limits with the task's metric
@@ -123,7 +124,7 @@ func (f *followed) Next(context.Context) (line.Line, error) {
 			return l, err
 		}
 	}
-	if f.keyed != nil {
+	if f.readsByName() {
 		if l, err := f.nextByName(); !errors.Is(err, io.EOF) {
 			f.reading = err == nil
 			return l, err

@@ -96,9 +96,12 @@ func (f *followed) noteRead() {
 	}
 }
 
+// readsByName reports whether files with unread lines are read one after the other, because their order decides the result.
+func (f *followed) readsByName() bool { return f.keyed != nil || f.hasChanges }
+
 // orderByName sorts the files, and holds those that follow a compressed one that is not read yet.
 func (f *followed) orderByName() {
-	if f.keyed == nil {
+	if !f.readsByName() {
 		return
 	}
 	slices.SortStableFunc(f.files, func(a, b *followedFile) int { return strings.Compare(a.Name, b.Name) })

@@ -67,7 +67,11 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 		spoutOf := func(options catalog.Values) func() gstorm.Spout {
 			return func() gstorm.Spout {
 				from, _ := readFiles(options, sampled()) // mistakes are reported below
-				return newSpout(from(), by, checkOf(v, outline))
+				lines := from()
+				if f, follows := lines.(*followed); follows {
+					f.hasChanges = changes != nil
+				}
+				return newSpout(lines, by, checkOf(v, outline))
 			}
 		}
 		spout := spoutOf(v)

@@ -81,7 +81,7 @@ func (d *Disk) Err() error {
 // Fail records an error, such as a value that can't be decoded, and returns Err. It only returns Err if err is nil.
 func (d *Disk) Fail(err error) error {
 	if err != nil {
-		d.err.CompareAndSwap(nil, new(fmt.Errorf("the state that spills to disk can't be read or written: %w", err)))
+		d.err.CompareAndSwap(nil, new(fmt.Errorf("the state on disk can't be read or written: %w", err)))
 		d.failed(d.Err())
 	}
 	return d.Err()

@@ -34,6 +34,9 @@ type failure struct{ error }
 
 func (f failure) Unwrap() error { return f.error }
 
+// IsNoBug keeps the stack of the panic out of messages.
+func (failure) IsNoBug() {}
+
 // Check panics with an error of the disk, so that an operator emits no result for which a value was missing. The run can't continue anyway.
 func Check(err error) {
 	if err != nil {

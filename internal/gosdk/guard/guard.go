@@ -25,10 +25,17 @@ func (e *Panic) Error() string {
 	return b.String()
 }
 
+// expected is the value of a panic that is no bug, such as the failure of a disk. Its stack would only hide the cause.
+type expected interface{ IsNoBug() }
+
 // Call calls a component's code. It turns a panic into a *Panic, which has its position.
 func Call(call func() error) (err error) {
 	defer func() {
-		if r := recover(); r != nil {
+		switch r := recover().(type) {
+		case nil:
+		case expected:
+			err = &Panic{Value: r}
+		default:
 			err = &Panic{Value: r, Stack: componentStack()}
 		}
 	}()
