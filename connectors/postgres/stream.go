@@ -163,6 +163,9 @@ func (c *changes) read(ctx context.Context, data []byte) (ended bool, messages [
 // passBacklog returns a mark after the current transaction if the spout has skipped its last change for a snapshot that follows the backlog. The
 // server sends the transaction again after that snapshot, whose segments drop nothing.
 func (c *changes) passBacklog() []broker.Message {
+	if len(c.source.Reloads) == 0 {
+		return nil
+	}
 	at := c.place()
 	at.at, at.number, at.half, at.committed = c.begun.FinalLSN, c.number, false, c.begun.CommitTime.UnixMicro()
 	if at.number == 0 || !at.after(c.sent) || !slices.ContainsFunc(c.tableNames(), c.source.Reloads.ReadsBacklog) {

@@ -18,6 +18,7 @@ type table struct {
 	action        string   // of that foreign key; "": it has none
 	added         []string // further columns of the source
 	ranges        []int    // the first ID of each range; in a partitioned table, each is a partition
+	retired       []string // ids that no new row gets
 }
 
 func (t *table) String() string { return t.name }
@@ -102,7 +103,7 @@ func (l *life) someID(t *table) string {
 }
 
 func (l *life) freeID(t *table) string {
-	used := l.query(l.source, "SELECT id FROM %s", t)
+	used := append(l.query(l.source, "SELECT id FROM %s", t), t.retired...)
 	for {
 		if id := strconv.Itoa(oneOf(l, t.ranges...) + 1 + l.random.IntN(idsInRange-1)); !slices.Contains(used, id) {
 			return id
@@ -164,6 +165,7 @@ func (l *life) changeKey(t *table) {
 	}
 	if l.separate && t.child != nil { // separate sinks can't tell the children of a deleted parent from those of one that moves to its key
 		next = strconv.Itoa(idsInRange + l.next())
+		t.retired = append(t.retired, id) // nor those of a parent that has moved from those of the next one with its key
 	}
 	l.exec(l.source, "UPDATE %s SET id = %s WHERE id = %s", t, next, id)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -277,6 +278,15 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 		}
 	}
 	return true, w.Spiller.MakeRoom(len(change.Key) + len(change.Value))
+}
+
+// RestoreSection implements checkpoint.Tasks. Each task of the component takes the entries of its own keys.
+func (w *Env) RestoreSection(section *spill.Section) {
+	for _, id := range w.Plan.Component(section.Component).TaskIDs {
+		if w.Has(id) {
+			w.Tasks[id].Memory.sections.Add(section)
+		}
+	}
 }
 
 func (w *Env) restorePosition(c *plan.Component, change *state.Change) error {

@@ -83,7 +83,7 @@ type Memory struct {
 	Offset    json.RawMessage // the offset of a child process; nil: it has told none
 	Offsets   *offsets.Reader // nil: the spout is a child process, or has no offsets
 	stored    stored.Kept     // for keeper
-	sections  []storedSection // likewise
+	sections  stored.Sections // for keeper and Table
 	Outbox    *sink.Outbox    // nil: the component is no gstorm.Writer, or nothing is checkpointed
 	ended     bool            // the last checkpoint says that the component has ended, see noteEnd
 }
@@ -456,7 +456,7 @@ func (m *Memory) resume(component any, restored func() error) error {
 		return cmp.Or(m.eviction.MakeRoom(len(key)+len(value)), restored())
 	})
 	if err == nil {
-		err = m.restoreSections(component)
+		err = m.sections.RestoreQuery(component, m.spills)
 	}
 	if r, ok := component.(spill.Restorer); ok && err == nil {
 		err = guard.Call(r.Restored)
