@@ -155,6 +155,9 @@ func latestHole(gone, left []*pastFile) (hole *pastFile, holes int) {
 		if isFirstByName || !followsOlder && !hasLaterRows {
 			continue
 		}
+		if hasExpiredByAge := p.written() > 0 && p.written()+copyTime.Nanoseconds() < oldest[len(left)-1]; hasExpiredByAge { // a late upload has outlived it
+			continue
+		}
 		if holes++; hole == nil || p.written() > hole.written() {
 			hole = p
 		}

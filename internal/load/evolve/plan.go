@@ -58,6 +58,8 @@ type Plan struct {
 	rereads   map[string]bool      // see noteRereads
 	replaced  map[string]bool      // see checkHeir
 	foreign   bool
+
+	editedQueries []EditedQuery
 }
 
 // RefusedError says that a version of a topology would misread stored state, or count input again.

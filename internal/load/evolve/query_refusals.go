@@ -18,6 +18,16 @@ type refusedStage struct {
 	*difference
 }
 
+// EditedQuery is a query whose stored state the version only takes with a flag.
+type EditedQuery struct {
+	ID string // of its last stage in the version
+	// Renames has the operands of --rename-state that keep its state; nil: it can't be kept.
+	Renames []string
+}
+
+// EditedQueries returns the queries for which the plan is refused, except for those that only have to load their lookup tables again.
+func (p *Plan) EditedQueries() []EditedQuery { return p.editedQueries }
+
 // refuseQuery refuses the state of a query or view. explainRefusedQueries adds the message.
 func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference) {
 	d.addRow(Row{State: from.String(), Plan: IsRefused, Values: s.values, Bytes: s.bytes, Details: "see the error"})
@@ -74,17 +84,22 @@ func (d *deciding) explainReload(refused refusedStage) (flags string) {
 
 // explainChoices says what each flag does to the target of a query. It returns the flags that it recommends.
 func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
-	var changes, renames, resets []string
+	var changes, renames, resets, pairs []string
 	isReadable := true
 	for _, s := range stages {
 		changes, isReadable = append(changes, s.what), isReadable && s.readable
-		renames, resets = append(renames, flag(Rename, s.stored.ID+"="+s.next.ID)), append(resets, flag(Reset, s.stored.ID))
+		pairs = append(pairs, s.stored.ID+"="+s.next.ID)
+		renames, resets = append(renames, flag(Rename, pairs[len(pairs)-1])), append(resets, flag(Reset, s.stored.ID))
 	}
 	o, n := stages[0].stored, stages[0].next
 	last := find(d.fresh, lastStage(n.ID))
 	if n.Kind == viewKind {
 		last = queryOf(d.fresh, n)
 	}
+	if !isReadable {
+		pairs = nil
+	}
+	d.editedQueries = append(d.editedQueries, EditedQuery{ID: cmp.Or(last, n).ID, Renames: pairs})
 	effects := d.effectsOn(last, o.Unused)
 	rebuild := rebuildChoice(d.nameToRebuild(n, last))
 	choices := []string{rebuild + " computes it again from the history of its sources: " + effects.rebuild}

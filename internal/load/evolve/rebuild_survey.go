@@ -192,6 +192,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
 	precedesWrite := false // a range begins before the last file that is gone was written
+	var cutAt int64        // the time of --since, if it is inside of a period that may lack input
 	for _, r := range p.results {
 		var exit *plan.Exit
 		if i := slices.IndexFunc(p.rebuild.Exits, func(e plan.Exit) bool { return e.To == r.output && e.Upserts }); i >= 0 {
@@ -199,7 +200,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		}
 		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > max(missing.until, missing.holeWritten) && !missing.hasEdits
 		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps && !isWhole(exit.Range, missing) {
-			isLimited = false
+			isLimited, cutAt = false, exit.Range.Asked
 			cause += describeOverlap(r.output, exit.Range, missing)
 			canLimit = canLimit && missing.until >= exit.Range.Begun
 			p.beginAtSince(exit) // a closed one stays whole
@@ -218,6 +219,8 @@ func (p *Plan) guardAgainst(missing gaps) {
 			"add a --since after the expired ones, or before them to delete their rows too", consent.Deletes.Flag()))
 	}
 	advice := ""
+	doubtfulUntil := max(cutAt, missing.until, missing.written)
+	allHaveTimes := !slices.ContainsFunc(p.results, func(r result) bool { return r.time == nil || r.isTotal })
 	switch {
 	case isAfterGaps && missing.end() > 0:
 		p.Warnings = append(p.Warnings, cause+". That part ends before the range")
@@ -233,11 +236,14 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
 			time.UnixMilli(missing.written).UTC().Format(time.RFC3339), p.safeSince)
 	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
-	case canLimit && missing.until > 0 && p.lacksOpenRows(missing):
+	case canLimit && missing.until > 0 && p.lacksOpenRows(missing.until, missing):
 		advice = ". No --since avoids that, because rows that are still open have lost input: restore it, or leave their table out of the rebuild"
 	case canLimit && missing.until > 0:
 		p.safeSince = p.firstSince(missing.until)
 		advice = ". --since " + p.safeSince + ", or a later time, leaves the rows before it as they are"
+	case cutAt > 0 && allHaveTimes && !p.lacksOpenRows(doubtfulUntil, missing):
+		p.safeSince = p.firstSince(doubtfulUntil)
+		advice = ". --since " + p.safeSince + " leaves that row as it is"
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
 	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
@@ -285,9 +291,9 @@ func (p *Plan) firstSince(goneUntil int64) (since string) {
 	return since
 }
 
-// lacksOpenRows reports whether the gaps reach into a period that still gets input. All results have a time.
-func (p *Plan) lacksOpenRows(missing gaps) bool {
-	first, _ := timerange.TimeOf(p.firstSince(missing.until)) // it is a time
+// lacksOpenRows reports whether gaps up to a time reach into a period that still gets input. All results have a time.
+func (p *Plan) lacksOpenRows(goneUntil int64, missing gaps) bool {
+	first, _ := timerange.TimeOf(p.firstSince(goneUntil)) // it is a time
 	return first > missing.present
 }
 

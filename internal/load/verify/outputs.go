@@ -100,7 +100,7 @@ func (v *verification) sharesTable(sink *plan.Component) bool {
 
 // judge returns the first doubt about an output that is not accepted.
 func (v *verification) judge(p *evolve.Plan, output *Output) string {
-	output.lacksInput, output.safeSince = slices.ContainsFunc(p.Doubts(), losesInput), p.SafeSince()
+	output.lacksInput = slices.ContainsFunc(p.Doubts(), losesInput)
 	for _, d := range p.Doubts() {
 		if d.Reason == consent.Gaps && p.HasEditedFile() && !v.accepts(d.Reason) {
 			return d.Text + ". That is a flag of gstorm run, whose next start names the whole repair: verify afterwards"

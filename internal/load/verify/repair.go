@@ -64,7 +64,8 @@ func (v *verification) planRepair() {
 		}
 	}
 	if rebuilt = v.withEarliestRange(rebuilt); rebuilt != nil {
-		v.rebuild(append(rebuilt, v.withSameCode(rebuilt)...))
+		rebuilt = append(rebuilt, v.withSameCode(rebuilt)...)
+		v.rebuild(append(rebuilt, v.withEditedQuery(rebuilt)...))
 	}
 	isContinuous := v.report.IsRunning || slices.ContainsFunc(v.version.Components, func(c plan.Component) bool {
 		return c.Kind == gstorm.SpoutKind && c.Config[gstorm.Positions] != true
@@ -144,49 +145,6 @@ func (v *verification) withEarliestRange(outputs []*Output) (chosen []*Output) {
 	return chosen
 }
 
-// withSameCode returns the equal outputs whose open windows have results of the user's code that also leads to some outputs that differ.
-func (v *verification) withSameCode(differing []*Output) (others []*Output) {
-	for _, output := range v.report.Outputs {
-		isShared := func(code string) bool {
-			return v.leadsTo(code, output.id) && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
-		}
-		isEqual := output.Tables != nil && !output.Differs()
-		switch {
-		case !slices.ContainsFunc(v.plan.Calls(), isShared):
-		case output.Tables == nil && output.lacksInput:
-			output.Notes = append(output.Notes, laterRepair(output.Name, output.safeSince))
-		case !isEqual || !v.hasOpenWindows(output.id):
-		case v.losses(append(slices.Clip(differing), output)) > v.losses(differing):
-			output.Notes = append(output.Notes, laterRepair(output.Name, v.planWith(v.repairSettings([]*Output{output})).SafeSince()))
-		default:
-			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
-			others = append(others, output)
-		}
-	}
-	return others
-}
-
-// laterRepair returns the note for a table with results of repaired code that the repair leaves out. since is the earliest that it can have; "": unknown.
-func laterRepair(name, since string) string {
-	const cause = "it has results of the same code, but the repair leaves it out, because a part of its input may be gone. If you have edited that code, its open rows stay wrong too: "
-	if since == "" {
-		return cause + "restore the input, and add --rebuild " + name
-	}
-	return fmt.Sprintf("%safter the repair, run the job with --rebuild %s --since %s", cause, name, since)
-}
-
-// losses returns for how many reasons the rebuild of some outputs would lack input.
-func (v *verification) losses(outputs []*Output) (n int) {
-	for _, d := range v.planWith(v.repairSettings(outputs)).Doubts() {
-		if losesInput(d) {
-			n++
-		}
-	}
-	return n
-}
-
-func losesInput(d consent.Doubt) bool { return d.Reason == consent.Gaps || d.Reason == consent.Totals }
-
 // repairSettings returns the settings of the rebuild that repairs some outputs.
 func (v *verification) repairSettings(outputs []*Output) gstorm.Config {
 	var edits []any
@@ -243,7 +201,7 @@ func (v *verification) rebuild(outputs []*Output) {
 	if since := v.repairSince(outputs); since != "" {
 		v.addRepair("--since", since)
 	}
-	settings := v.repairSettings(outputs)
+	settings := v.keepEditedQueries(v.repairSettings(outputs), outputs[0])
 	p := v.planWith(settings)
 	isStale := func(row evolve.Row) bool {
 		return row.Plan == evolve.IsContinued && slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })

@@ -47,11 +47,11 @@ type Output struct {
 	caveats      []string // the notes if it differs
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool
-	safeSince    string // see evolve.Plan.SafeSince
 	reliableFrom string // the first time after the earliest result, if the table has older rows
 
 	isRestored        bool // its target lacks batches that the checkpoint knows as written
 	hasEarlierLookups bool // see evolve.EarlierLookups
+	hasOpenWindows    bool // a bolt before it has results that wait for the watermark
 	lacksInput        bool // a part of the history that it needs is gone
 	mayLoseRows       bool // its extra rows may be right ones, whose input is gone
 	hasNewFailures    bool // code before it has failed on more tuples than the job has dead letters of
@@ -125,6 +125,8 @@ func (o *Output) describe(t rowdiff.Table) (lines []string) {
 		head += fmt.Sprintf(": %d missing, %d extra and %d different, of %s", t.Missing, t.Extra, t.Different, rows)
 	} else if o.Skipped != "" {
 		head += ": no differences in " + rows
+	} else if t.Rows == 0 && o.hasOpenWindows {
+		head += ": " + rows + " to compare, because its windows are still open"
 	} else {
 		head += ": equal, " + rows
 	}

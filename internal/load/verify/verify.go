@@ -256,7 +256,7 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 		v.noteBeginning(output, result)
 		v.noteOwnPeriod(output, result)
 	}
-	if v.hasOpenWindows(id) && err == nil {
+	if output.hasOpenWindows = v.hasOpenWindows(id); output.hasOpenWindows && err == nil {
 		note := "windows that are still open, and rows that wait for the watermark, are not compared"
 		if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, id) }) {
 			note += ": if your code has changed since they opened, --rebuild " + output.Name + " computes them again"

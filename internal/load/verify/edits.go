@@ -1,0 +1,99 @@
+package verify
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/evolve"
+	"github.com/gstorm/gstorm/internal/model/consent"
+)
+
+// This file decides what a repair does with the other tables that an edit of the job concerns.
+
+// sameCodeLeftOut begins the note for a table with results of repaired code that the repair leaves out.
+const sameCodeLeftOut = "it has results of the same code, but the repair leaves it out, because a part of its input may be gone. If you have edited that code, its open rows stay wrong too: "
+
+// withSameCode returns the equal outputs whose open windows have results of the user's code that also leads to some outputs that differ.
+func (v *verification) withSameCode(differing []*Output) (others []*Output) {
+	for _, output := range v.report.Outputs {
+		isShared := func(code string) bool {
+			return v.leadsTo(code, output.id) && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
+		}
+		isEqual := output.Tables != nil && !output.Differs()
+		switch {
+		case !slices.ContainsFunc(v.plan.Calls(), isShared):
+		case output.Tables == nil && output.lacksInput:
+			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
+		case !isEqual || !output.hasOpenWindows:
+		case v.losses(append(slices.Clip(differing), output)) > v.losses(differing):
+			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
+		default:
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
+			others = append(others, output)
+		}
+	}
+	return others
+}
+
+// losses returns for how many reasons the rebuild of some outputs would lack input.
+func (v *verification) losses(outputs []*Output) (n int) {
+	for _, d := range v.planWith(v.repairSettings(outputs)).Doubts() {
+		if losesInput(d) {
+			n++
+		}
+	}
+	return n
+}
+
+func losesInput(d consent.Doubt) bool { return d.Reason == consent.Gaps || d.Reason == consent.Totals }
+
+// withEditedQuery returns the equal outputs whose query was edited, if the rebuild of some others can include them without a further loss of input.
+func (v *verification) withEditedQuery(rebuilt []*Output) (others []*Output) {
+	edited := v.planWith(v.repairSettings(rebuilt)).EditedQueries()
+	for _, output := range v.report.Outputs {
+		isEdited := slices.ContainsFunc(edited, func(q evolve.EditedQuery) bool { return v.leadsTo(q.ID, output.id) })
+		isEqual := output.Tables != nil && !output.Differs()
+		if isEdited && isEqual && v.losses(append(slices.Clip(rebuilt), output)) <= v.losses(rebuilt) {
+			output.Notes = append(output.Notes, "the repair includes it, because its query was edited")
+			others = append(others, output)
+		}
+	}
+	return others
+}
+
+// keepEditedQueries adds to the repair the flags by which the edited queries that it does not rebuild keep their state, because the job would not
+// start without them. It returns the settings with these flags. noted gets the notes about tables that are not in the report.
+func (v *verification) keepEditedQueries(settings gstorm.Config, noted *Output) gstorm.Config {
+	edits, _ := settings[gstorm.StateEdits].([]any) // repairSettings has made them
+	for _, query := range v.planWith(settings).EditedQueries() {
+		if query.Renames == nil {
+			continue
+		}
+		for _, operand := range query.Renames {
+			v.addRepair("--"+evolve.FlagOf(evolve.Rename), operand)
+			edits = append(edits, evolve.Rename+" "+operand+" @verify")
+		}
+		const kept = "was edited too. The repair keeps its stored results, so the edit only applies to new input: "
+		i := slices.IndexFunc(v.report.Outputs, func(o *Output) bool { return v.leadsTo(query.ID, o.id) })
+		if i < 0 {
+			noted.Notes = append(noted.Notes, query.ID+" "+kept+"verify its table afterwards")
+			continue
+		}
+		output := v.report.Outputs[i]
+		output.Notes = append(output.Notes, "its query "+kept+v.nextRepair(output))
+	}
+	return settings.Merge(gstorm.Config{gstorm.StateEdits: edits})
+}
+
+// nextRepair returns how an output that the repair leaves out is corrected afterwards.
+func (v *verification) nextRepair(output *Output) string {
+	own := v.planWith(v.repairSettings([]*Output{output}))
+	switch {
+	case own.SafeSince() != "":
+		return fmt.Sprintf("after the repair, run the job with --rebuild %s --since %s", output.Name, own.SafeSince())
+	case slices.ContainsFunc(own.Doubts(), losesInput):
+		return "restore the input, and add --rebuild " + output.Name
+	}
+	return "verify it again afterwards"
+}
