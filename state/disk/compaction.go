@@ -48,9 +48,10 @@ func (s *Store) compact(next uint64) {
 	needsBase := size > max(s.small, f.olderBytes()) && (f.number-f.logs[0].number >= s.few || size > busyLog)
 	isLarge := s.memory > 0 && f.olderBytes() >= s.large
 	fillsTable := s.memory > 0 && size >= max(s.sortedLog, int64(s.memory))
+	outgrowsBase := isLarge && f.base != nil && needsBase
 	switch {
 	case size <= s.least: // the logs are empty, or the last attempt has failed
-	case fillsTable, isLarge && f.base != nil && needsBase:
+	case fillsTable, outgrowsBase:
 		s.replaceByTable(s.start, fewestMerged)
 	case !isLarge && needsBase:
 		s.replaceLogs(s.start, 1, makeBase)
@@ -137,6 +138,9 @@ func makeTable(old *contents, number uint64, memory, fewest int) compacted {
 	}
 	for i := 0; i < len(old.logs) && err == nil; i++ {
 		err = old.scan(old.logs[i], old.buffer, changes.add, func([]byte) {})
+	}
+	if err == nil {
+		err = changes.addHeld()
 	}
 	if err != nil {
 		return compacted{err: err}

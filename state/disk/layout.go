@@ -51,7 +51,9 @@ func layoutOf(names []string) (l layout) {
 // longestTable returns the table that ends with a commit and begins first; "": there is none.
 func longestTable(names []string, end uint64) (longest string, from uint64) {
 	for _, name := range names {
-		if first, last, ok := splitTable(name); ok && last == end && (longest == "" || first < from) {
+		first, last, isTable := splitTable(name)
+		endsThere, isLonger := isTable && last == end, longest == "" || first < from
+		if endsThere && isLonger {
 			longest, from = name, first
 		}
 	}

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"maps"
@@ -22,8 +21,12 @@ type sorter struct {
 	runs     []*table
 	sections map[sectionID]*unsorted
 	last     *unsorted // got the last change; nil: none has
-	blocks   [][]byte  // have the names and values of the changes in memory
+	blocks   blocks    // have the changes in memory
 	bytes    int       // of these, and of their references
+	spare    blocks    // of the last run
+
+	outboxes map[[2]string]*heldChange // by component and key
+	held     int                       // bytes of their memory
 
 	parts entrykey.Key
 	value []byte
@@ -36,23 +39,69 @@ type unsorted struct {
 	references []reference
 }
 
-// reference is the place of a change in sorter.blocks. Most comparisons only need the beginning of its name.
-type reference struct {
-	high, low uint64 // the first 16 bytes of the name, filled up with zeros
-	block, at uint32
-}
-
 const (
-	referenceBytes = 24
-	sorterBlock    = 1 << 20
+	sorterBlock = 1 << 20
+	// largeOutbox is the size from which an outbox is held back, see sorter.add.
+	largeOutbox = 4 << 10
 )
 
-func newSorter(f folder, memory int) *sorter {
-	return &sorter{folder: f, memory: memory, sections: map[sectionID]*unsorted{}}
+// heldChange is a copy of a change that a later one will probably replace.
+type heldChange struct {
+	state.Change
+	isSet  bool   // otherwise a later change has replaced it
+	memory []byte // of its value
 }
 
-// add adds a change, as state.Unpack gives it.
+func newSorter(f folder, memory int) *sorter {
+	return &sorter{folder: f, memory: memory, sections: map[sectionID]*unsorted{}, outboxes: map[[2]string]*heldChange{}}
+}
+
+// add adds a change, as state.Unpack gives it. Each commit replaces the outbox of a busy sink, so the logs can be mostly outboxes that no longer
+// count. Only the last of each is sorted.
 func (s *sorter) add(c *state.Change, key []byte) error {
+	if c.State != state.Outbox {
+		return s.addNow(c, key)
+	}
+	name := [2]string{c.Component, string(key)}
+	held := s.outboxes[name]
+	if len(c.Value) < largeOutbox {
+		if held != nil {
+			held.isSet = false
+		}
+		return s.addNow(c, key)
+	}
+	if held == nil {
+		held = &heldChange{}
+		s.outboxes[name] = held
+	}
+	if cap(held.memory) < len(c.Value) {
+		s.held -= cap(held.memory)
+		held.memory = box.Room(len(c.Value) + len(c.Value)/4) // the next one may be a little larger
+		s.held += cap(held.memory)
+	}
+	held.Change, held.isSet = *c, true
+	if held.Value = append(held.memory[:0], c.Value...); s.held < s.memory {
+		return nil
+	}
+	return s.addHeld()
+}
+
+// addHeld adds the changes that add has held back. It has to follow the last change.
+func (s *sorter) addHeld() error {
+	for name, held := range s.outboxes {
+		if !held.isSet {
+			continue
+		}
+		if err := s.addNow(&held.Change, box.Bytes(name[1])); err != nil {
+			return err
+		}
+	}
+	clear(s.outboxes)
+	s.held = 0
+	return nil
+}
+
+func (s *sorter) addNow(c *state.Change, key []byte) error {
 	id, name, hash := sectionID{space: valueSpace, component: c.Component, state: c.State}, key, uint16(0)
 	isOfQuery := c.State == "" && s.parts.Parse(key)
 	if isOfQuery {
@@ -94,54 +143,38 @@ func (s *sorter) put(id sectionID, name []byte, hash uint16) {
 	}
 	size := 2*binary.MaxVarintLen32 + 2 + len(name) + len(s.value)
 	if n := len(s.blocks); n == 0 || cap(s.blocks[n-1])-len(s.blocks[n-1]) < size {
-		s.blocks = append(s.blocks, make([]byte, 0, max(size, min(sorterBlock, s.memory))))
+		s.blocks = append(s.blocks, s.newBlock(size))
 	}
-	var beginning [16]byte
-	copy(beginning[:], name)
 	block, list := &s.blocks[len(s.blocks)-1], &s.last.references
 	if len(*list) == cap(*list) { // append would grow a long list by a quarter, and so copy it five times over
 		*list = slices.Grow(*list, len(*list))
 	}
-	*list = append(*list, reference{binary.BigEndian.Uint64(beginning[:]), binary.BigEndian.Uint64(beginning[8:]), uint32(len(s.blocks) - 1), uint32(len(*block))})
+	*list = append(*list, reference{windowOf(name), uint32(len(s.blocks) - 1), uint32(len(*block))})
 	before := len(*block)
 	text := binary.LittleEndian.AppendUint16(append(binary.AppendUvarint(*block, uint64(len(name))), name...), hash)
 	*block = append(binary.AppendUvarint(text, uint64(len(s.value))), s.value...)
 	s.bytes += len(*block) - before + referenceBytes
 }
 
-// read returns the name and the hash of a change, and the text that begins with the length of its value.
-func (s *sorter) read(r reference) (name []byte, hash uint16, rest []byte) {
-	text := s.blocks[r.block][r.at:]
-	length, size := binary.Uvarint(text)
-	name, text = text[size:][:length], text[size:][length:]
-	return name, binary.LittleEndian.Uint16(text), text[2:]
-}
-
-// compareKeys is compare for two changes of a section.
-func (s *sorter) compareKeys(a, b reference) int {
-	if a.high != b.high {
-		return cmp.Compare(a.high, b.high)
+// newBlock returns an empty block with room for some bytes.
+func (s *sorter) newBlock(size int) []byte {
+	if last := len(s.spare) - 1; last >= 0 && cap(s.spare[last]) >= size {
+		block := s.spare[last]
+		s.spare = s.spare[:last]
+		return block[:0]
 	}
-	if a.low != b.low {
-		return cmp.Compare(a.low, b.low)
-	}
-	first, firstHash, _ := s.read(a)
-	second, secondHash, _ := s.read(b)
-	return cmp.Or(bytes.Compare(first, second), cmp.Compare(secondHash, firstHash))
+	return box.Room(max(size, min(sorterBlock, s.memory)))
 }
 
 // sortMemory returns a cursor for the changes in memory. It can only begin at the first one.
 func (s *sorter) sortMemory() cursor {
 	sections := slices.SortedFunc(maps.Values(s.sections), func(a, b *unsorted) int { return bytes.Compare(a.prefix, b.prefix) })
+	var scratch []reference
 	for _, section := range sections {
-		slices.SortFunc(section.references, func(a, b reference) int {
-			if order := s.compareKeys(a, b); order != 0 {
-				return order
-			}
-			return cmp.Or(cmp.Compare(a.block, b.block), cmp.Compare(a.at, b.at))
-		})
+		scratch = slices.Grow(scratch, len(section.references))
+		s.blocks.sort(section.references, scratch[:len(section.references)], 0)
 	}
-	return &memoryCursor{sorter: s, sections: sections}
+	return &memoryCursor{blocks: s.blocks, sections: sections}
 }
 
 // writeRun moves the changes in memory to a scratch file.
@@ -158,7 +191,7 @@ func (s *sorter) writeRun() error {
 	if err != nil {
 		return errors.Join(err, scratch.Close())
 	}
-	s.runs, s.last, s.blocks, s.bytes = append(s.runs, run), nil, nil, 0
+	s.runs, s.last, s.spare, s.blocks, s.bytes = append(s.runs, run), nil, s.blocks, nil, 0
 	clear(s.sections)
 	return nil
 }
@@ -187,9 +220,10 @@ func (s *sorter) close() {
 
 // memoryCursor passes the last change of each key in the sorted sections of a sorter.
 type memoryCursor struct {
-	sorter   *sorter
+	blocks   blocks
 	sections []*unsorted
 	passed   int // references of the first section
+	fetched  int // of these, see blocks.fetch
 	current  entry
 }
 
@@ -197,17 +231,21 @@ func (c *memoryCursor) seek([]byte) (*entry, error) { return c.next() }
 
 func (c *memoryCursor) next() (*entry, error) {
 	if len(c.sections) > 0 && c.passed == len(c.sections[0].references) {
-		c.sections, c.passed = c.sections[1:], 0
+		c.sections, c.passed, c.fetched = c.sections[1:], 0, 0
 	}
 	if len(c.sections) == 0 {
 		return nil, nil
 	}
 	section := c.sections[0]
 	list := section.references
-	for c.passed+1 < len(list) && c.sorter.compareKeys(list[c.passed], list[c.passed+1]) == 0 {
+	if c.passed+1 >= c.fetched {
+		c.fetched = min(c.passed+fetchedAtOnce, len(list))
+		c.blocks.fetch(list[c.passed:c.fetched])
+	}
+	for c.passed+1 < len(list) && c.blocks.compare(list[c.passed], list[c.passed+1]) == 0 {
 		c.passed++
 	}
-	name, hash, rest := c.sorter.read(list[c.passed])
+	name, hash, rest := c.blocks.read(list[c.passed])
 	c.passed++
 	length, size := binary.Uvarint(rest)
 	key := append(append(c.current.key[:0], section.prefix...), name...)
