@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/absent"
@@ -50,7 +51,9 @@ type files struct {
 	endings    *endings                         // see lacksUsualBreak; nil: not needed yet
 	replaced   forgotten                        // the files whose names others have taken, with --accept-loss
 	keyed      *keyedlog.Check                  // nil: the rows have no key
-	isPlanned  bool                             // keyed knows the files
+	hasChanges bool                             // see followed.hasChanges
+	openedAt   time.Time
+	isPlanned  bool // keyed knows the files
 	doubts     decimalDoubts
 	inOrder    []string          // names, in the order in which they are read
 	found      map[string]*entry // the files of rotated logs, by their names when the run began
@@ -84,6 +87,7 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
 	f.task, f.uncounted, f.limits = task, f.limits, f.limits.Counted(task)
 	f.opener, f.paused, f.read = f.open, map[string]*tail{}, map[string]json.RawMessage{}
 	f.divide(f.all)
+	f.openedAt = time.Now()
 	f.isFirstRun = true // until Seek
 	return nil
 }
@@ -99,7 +103,11 @@ func (f *files) divide(inOrder []string) {
 		host = nil
 	}
 	f.inOrder = slices.DeleteFunc(slices.Clone(inOrder), func(name string) bool { return !f.stores(name) })
-	f.order = merge.NewOrder(f.inOrder, host, mostBegun, f.firstTime)
+	var ranks []int
+	if f.readsByName() {
+		ranks = merge.Sequence(len(f.inOrder))
+	}
+	f.order = merge.NewOrder(f.inOrder, ranks, host, mostBegun, f.firstTime)
 }
 
 // stores reports whether the task stores the offset in a file. The first task stores those in files that no task reads.
@@ -352,6 +360,10 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 	}
 	at.LacksBreak = at.Size > 0 && f.task.Commits && f.now.lastByteIsInLine(at.Size)
 	at.File, at.Latest = idOf(f.now.info).inode, max(f.begun[f.now.name].Latest, f.latest(f.now.name))
+	before := f.begun[f.now.name]
+	if at.Span = before.Span; at.Offset != before.Offset {
+		at.Span = before.Extended(before.Offset > 0, f.openedAt, time.Now())
+	}
 	f.read[f.now.name], err = json.Marshal(at)
 	return f.read, err
 }

@@ -98,7 +98,7 @@ func (f *files) adoptFollowed(positions map[string]json.RawMessage) (places map[
 
 // locate returns the present path of a followed file, and its place. The error says that a part of the file would be missing.
 func (f *files) locate(search *finder, p *pastFile) (path string, at place, err error) {
-	at = place{Offset: p.Offset, Line: p.Line, Size: p.Size, Encoding: p.Encoding}
+	at = place{Offset: p.Offset, Line: p.Line, Size: p.Size, Encoding: p.Encoding, Span: p.Span}
 	e, err := search.find(p)
 	if err != nil {
 		return "", at, err

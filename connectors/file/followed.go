@@ -84,6 +84,8 @@ type followedFile struct {
 	caughtUp      bool      // this run has reached its end once
 	rewrittenAt   time.Time // when only the length of its successor has suggested an edit; zero: it has not
 	isExtract     bool      // see followed.sourceOfExtract
+	foundAt       time.Time // by this run
+	storedOffset  int64     // the last one that Positions has returned, or Seek has got
 
 	// These are for backlog.
 	bound   int64 // the event time of a line that was read; 0: none

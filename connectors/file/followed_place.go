@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm/connectors/internal/logname"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
@@ -84,7 +85,7 @@ func (s *followedFile) place() followedPlace {
 	if p.IsOrigin = p.isSkipped(); s.tail != nil {
 		p.place, p.Fingerprint = s.tail.reached(), s.tail.content.fingerprint()
 		p.Name, p.Sum, p.Left = s.Name, s.tail.prefixSum(), !s.tail.left.IsZero()
-		p.Modified, p.Latest = s.modified.UnixNano(), s.Latest
+		p.Modified, p.Latest, p.Span = s.modified.UnixNano(), s.Latest, s.Span
 		if c := s.tail.content; c.offset == p.Fingerprint.Length {
 			p.Ending = crc32.ChecksumIEEE(c.last[int64(len(c.last))-endingBytes(c.offset):])
 		}
@@ -103,7 +104,12 @@ func (f *followed) noteLatest(s *followedFile) {
 func (f *followed) Positions() (_ map[string]json.RawMessage, err error) {
 	for _, s := range f.files {
 		f.noteLatest(s)
-		if f.positions[s.id], err = json.Marshal(s.place()); err != nil {
+		at := s.place()
+		if at.Offset != s.storedOffset {
+			s.Span, s.storedOffset = s.Extended(s.storedOffset > 0, s.foundAt, time.Now()), at.Offset
+			at.Span = s.Span
+		}
+		if f.positions[s.id], err = json.Marshal(at); err != nil {
 			return nil, err
 		}
 	}
@@ -141,6 +147,7 @@ func (f *followed) Seek(positions map[string]json.RawMessage) error {
 	}
 	f.setFiles(slices.DeleteFunc(files, func(s *followedFile) bool { return !f.owns(s.Key) }))
 	for _, s := range f.files {
+		s.storedOffset, s.foundAt = s.Offset, time.Now()
 		if s.adopted != "" {
 			f.positions[s.adopted] = nil
 		}

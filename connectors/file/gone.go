@@ -149,7 +149,7 @@ func (f *followed) beginResent(e *entry) (bool, error) {
 		if err != nil || !wasReadWhole || !read.isDistinct(e) {
 			return false, err
 		}
-		resent := &followedFile{id: newFileID(), followedPlace: followedPlace{
+		resent := &followedFile{id: newFileID(), foundAt: time.Now(), followedPlace: followedPlace{
 			place: place{Offset: read.Offset, Line: read.Line, Encoding: read.Encoding}, Key: read.Key, Fingerprint: read.Fingerprint,
 		}}
 		isSame := e.textSum(read.Offset) == s.entry.textSum(read.Offset)

@@ -24,6 +24,7 @@ import (
 type pastFile struct {
 	followedPlace        // a file that is not followed has no fingerprint
 	label         string // its name at the checkpoint, made unique
+	id            string // the name of its position
 }
 
 // readPast returns the files of a checkpoint's offsets, and those that the spout has forgotten.
@@ -31,7 +32,7 @@ func readPast(cut map[string]json.RawMessage) (past map[string]*pastFile, missin
 	past = map[string]*pastFile{}
 	namesakes := map[string]int{}
 	for _, id := range slices.Sorted(maps.Keys(cut)) {
-		var p pastFile
+		p := pastFile{id: id}
 		var gone forgotten
 		follows := isOfFollow(id, cut[id])
 		switch {

@@ -17,6 +17,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/history"
@@ -38,6 +39,7 @@ type place struct {
 
 	// Latest is the latest event time before the offset, in milliseconds since 1970; 0: unknown, as when nothing depends on it.
 	Latest int64 `json:"latest,omitempty"`
+	merge.Span
 
 	// These recognize a file that is not followed under another name.
 	File uint64 `json:"file,omitempty"` // its inode

@@ -300,7 +300,7 @@ func (f *followed) check(s *followedFile) error {
 
 // begin begins to follow an unknown file, unless it is incomplete or a copy.
 func (f *followed) begin(e *entry, first start) error {
-	s := &followedFile{id: newFileID(), followedPlace: followedPlace{Key: e.key, Fingerprint: e.start}}
+	s := &followedFile{id: newFileID(), foundAt: time.Now(), followedPlace: followedPlace{Key: e.key, Fingerprint: e.start}}
 	switch {
 	case first.skips(e):
 		s.Finished = true

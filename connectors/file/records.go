@@ -68,7 +68,10 @@ func recordsDefinition(d catalog.Definition, shape func(catalog.Values) (line.Sh
 			return func() gstorm.Spout {
 				from, _ := readFiles(options, sampled()) // mistakes are reported below
 				lines := from()
-				if f, follows := lines.(*followed); follows {
+				switch f := lines.(type) {
+				case *followed:
+					f.hasChanges = changes != nil
+				case *files:
 					f.hasChanges = changes != nil
 				}
 				return newSpout(lines, by, checkOf(v, outline))

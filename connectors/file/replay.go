@@ -28,6 +28,7 @@ type replayed struct {
 	files
 	rotates  bool // a log may have several files
 	links    logname.Links
+	cut      map[string]json.RawMessage
 	past     map[string]*pastFile
 	missing  []forgotten
 	emitted  map[string]int64 // offsets, by label
@@ -41,12 +42,12 @@ type replayed struct {
 
 // Replay implements history.Source.
 func (s *spout) Replay(of history.Range) (err error) {
-	r := &replayed{files: files{keyed: s.keyed}, emitted: map[string]int64{}, short: map[string]int64{}}
+	r := &replayed{files: files{keyed: s.keyed}, cut: of.Cut, emitted: map[string]int64{}, short: map[string]int64{}}
 	switch live := s.source.(type) {
 	case *files:
-		r.patterns, r.limits = live.patterns, live.limits
+		r.patterns, r.limits, r.hasChanges = live.patterns, live.limits, live.hasChanges
 	case *followed:
-		r.patterns, r.limits, r.rotates = live.patterns, live.limits, true
+		r.patterns, r.limits, r.hasChanges, r.rotates = live.patterns, live.limits, live.hasChanges, true
 	}
 	if r.past, r.missing, err = readPast(of.Cut); err != nil {
 		return err
@@ -76,7 +77,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	lost := r.dropGone(&search)
 	extent := history.Extent{Missing: r.clauses(), Removed: removed}
 	intact := map[fileID]bool{}
-	var left []*pastFile
+	var left, renamed []*pastFile
 	for _, label := range slices.Sorted(maps.Keys(r.past)) {
 		p := r.past[label]
 		e, err := search.find(p)
@@ -89,6 +90,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 		}
 		if intact[idOf(e.info)] = true; current.byID[idOf(e.info)] == nil {
 			extent.Removed = append(extent.Removed, fmt.Sprintf("%s is now %s, which the option path does not match", p.Name, e.name))
+			renamed = append(renamed, p)
 		}
 		left, extent.Latest = append(left, p), max(extent.Latest, p.Latest)
 		extent.Records += p.Line
@@ -105,7 +107,10 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
 		}
 	}
-	extent.GoneUntil = latestOf(r.missing, gone)
+	extent.GoneUntil, extent.HasRenamed = latestOf(r.missing, gone), renamed != nil
+	if hasForgottenNone := len(removed) == 0; hasForgottenNone {
+		extent.RemovedEnds = r.endsOf(slices.Concat(gone, renamed))
+	}
 	hole, holes := latestHole(gone, left)
 	if hasWildTime := hole == nil && 0 < extent.Latest && extent.Latest < extent.GoneUntil; hasWildTime { // old files are not later than all others
 		extent.GoneUntil = 0
@@ -117,6 +122,16 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 		extent.GoneWritten = lastWritten(gone, left)
 	}
 	return extent, nil
+}
+
+// endsOf returns the offsets of the first and the last of some files by their names; nil: there are none.
+func (r *replayed) endsOf(files []*pastFile) map[string]json.RawMessage {
+	if len(files) == 0 {
+		return nil
+	}
+	byName := func(a, b *pastFile) int { return cmp.Compare(a.label, b.label) }
+	first, last := slices.MinFunc(files, byName), slices.MaxFunc(files, byName)
+	return map[string]json.RawMessage{first.id: r.cut[first.id], last.id: r.cut[last.id]}
 }
 
 // copyTime is how long after another a file may be written by the same copy of a directory.
@@ -250,7 +265,12 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if r.rotates {
 		r.sortRotated(&search)
 	}
-	r.planKeyed(&search)
+	var spans []merge.Span
+	for _, label := range r.names {
+		spans = append(spans, r.past[label].Span)
+	}
+	ranks := merge.ByArrival(spans, r.readsByName())
+	r.planKeyed(&search, ranks)
 	first := func(label string) int64 {
 		t, err := r.past[label].open(&search, r.limits.Small())
 		if t == nil || err != nil { // reading it reports that
@@ -258,7 +278,7 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 		}
 		return r.probe(t)
 	}
-	r.order = merge.NewOrder(r.names, r.host, mostBegun, first)
+	r.order = merge.NewOrder(r.names, ranks, r.host, mostBegun, first)
 	r.paused, r.begun, r.read = map[string]*tail{}, map[string]place{}, map[string]json.RawMessage{}
 	r.task, r.limits, r.opener = task, r.limits.Counted(task), r.resume
 	return nil

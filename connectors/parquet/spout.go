@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
@@ -67,6 +68,7 @@ type identity struct {
 type offset struct {
 	identity
 	Row int64 `json:"row"` // how many were read
+	merge.Span
 }
 
 // opened is a file that is read.
@@ -115,6 +117,8 @@ type files struct {
 	reached map[string]json.RawMessage
 	warned  []string // missing fields
 	past    *replay  // nil: it reads all rows
+
+	openedAt time.Time
 }
 
 // Open implements line.Source.
@@ -131,8 +135,20 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) (err error) {
 	if len(f.all) == 1 { // the task itself is the partition
 		f.host = nil
 	}
-	f.order, f.paused = merge.NewOrder(f.own, f.host, mostBegun, f.firstTime), map[string]*opened{}
+	f.order, f.paused, f.openedAt = merge.NewOrder(f.own, f.ranks(), f.host, mostBegun, f.firstTime), map[string]*opened{}, time.Now()
 	return err
+}
+
+// ranks returns those of merge.NewOrder.
+func (f *files) ranks() []int {
+	if f.past == nil {
+		return nil
+	}
+	var spans []merge.Span
+	for _, name := range f.own {
+		spans = append(spans, f.past.cut[name].Span)
+	}
+	return merge.ByArrival(spans, false)
 }
 
 // firstTime returns the first event time in a file. Errors are reported when the file is read.
@@ -255,7 +271,12 @@ func (f *files) enter(name string) error {
 func (f *files) note() {
 	if f.now != nil {
 		f.past.count(f.now.name, f.now.Offset())
-		f.reached[f.now.name], _ = json.Marshal(offset{f.now.identity, f.now.Offset()}) // numbers have no errors
+		before := f.begun[f.now.name]
+		at := offset{f.now.identity, f.now.Offset(), before.Span}
+		if at.Row != before.Row {
+			at.Span = before.Extended(before.Row > 0, f.openedAt, time.Now())
+		}
+		f.reached[f.now.name], _ = json.Marshal(at) // numbers have no errors
 	}
 }
 

@@ -35,7 +35,7 @@ func TestOrder(t *testing.T) {
 		{"too many of them", map[string]int64{"a": 0, "b": 0, "c": 0}, 1, "[a 0 b 0 c 9999]"},
 	} {
 		h, read := &host{}, map[string]int{}
-		o := NewOrder([]string{"a", "b", "c"}, h, c.most, func(name string) int64 { return c.next[name] })
+		o := NewOrder([]string{"a", "b", "c"}, nil, h, c.most, func(name string) int64 { return c.next[name] })
 		for name, ok := o.Next(); ok; name, ok = o.Next() {
 			if read[name] == 2000 {
 				o.End()
@@ -50,6 +50,28 @@ func TestOrder(t *testing.T) {
 		if got := fmt.Sprint(h.entered); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
+	}
+}
+
+// A file of a later rank waits, and holds the watermark back meanwhile.
+func TestRanksComeBeforeEventTimes(t *testing.T) {
+	h, first := &host{}, map[string]int64{"a": 4000, "b": 2000, "fix": 1000, "z": 5000}
+	o := NewOrder([]string{"a", "b", "fix", "z"}, []int{0, 0, 1, 2}, h, 3, func(name string) int64 { return first[name] })
+	for _, ok := o.Next(); ok; _, ok = o.Next() {
+		if o.Count(Turn) && o.Yield([]any{int64(3000)}) {
+			t.Errorf("a file yields after %v", h.entered)
+		}
+		o.End()
+	}
+	if got, want := fmt.Sprint(h.entered), "[b 1000 a 1000 fix 5000 z 9999]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestByArrival(t *testing.T) {
+	spans := []Span{{50, 51}, {10, 12}, {10, 30}, {}, {20, 21}, {40, 41}}
+	if got, want := fmt.Sprint(ByArrival(spans, false), ByArrival(spans, true)), "[3 1 1 0 1 2] [5 1 2 0 3 4]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

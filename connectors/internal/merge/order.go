@@ -5,6 +5,7 @@ package merge
 import (
 	"container/heap"
 	"math"
+	"slices"
 
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 )
@@ -17,8 +18,8 @@ const (
 )
 
 // Order yields the files of a task. With event time it prefers the file that is furthest behind, so files of the same hours advance
-// together, and those that follow each other are read one after the other. Otherwise it keeps their order. It does no I/O, and its decisions
-// depend only on the content of the files.
+// together, and those that follow each other are read one after the other. Otherwise it keeps their order. Ranks come before both. It does no I/O,
+// and its decisions depend only on the ranks and the content of the files.
 type Order struct {
 	host    eventtime.Files // nil: no event time
 	most    int             // files that may be begun and not ended
@@ -31,21 +32,28 @@ type Order struct {
 type entry struct {
 	name  string
 	index int
+	rank  int
 	bound int64 // see eventtime.Files
+	later int64 // the lowest bound of the files with higher ranks
 	begun bool
 }
 
 // NewOrder returns the order of some files. If host is not nil, first is called for each file and returns its first event time, or
 // eventtime.Unknown. most limits how many files are read in turns, because each has buffers. The others wait and hold the watermark back.
-func NewOrder(names []string, host eventtime.Files, most int, first func(name string) int64) *Order {
+// ranks is nil, or has a number below len(names) for each file. A file is not begun before all with lower ranks have ended.
+func NewOrder(names []string, ranks []int, host eventtime.Files, most int, first func(name string) int64) *Order {
 	o := &Order{host: host, most: most}
 	for i, name := range names {
 		e := &entry{name: name, index: i, bound: eventtime.Unknown}
 		if host != nil && len(names) > 1 {
 			e.bound = first(name)
 		}
+		if ranks != nil {
+			e.rank = ranks[i]
+		}
 		o.waiting = append(o.waiting, e)
 	}
+	o.waiting.noteLaterBounds()
 	heap.Init(&o.waiting)
 	return o
 }
@@ -93,7 +101,8 @@ func (o *Order) Yield(values []any) bool {
 		return false
 	}
 	o.current.bound, o.left = max(o.current.bound, at), Turn
-	if next := o.waiting[0]; o.current.bound <= next.bound || !next.begun && o.begun >= o.most {
+	next := o.waiting[0]
+	if isBehind := next.rank == o.current.rank && next.bound < o.current.bound; !isBehind || !next.begun && o.begun >= o.most {
 		return false
 	}
 	heap.Push(&o.waiting, o.current)
@@ -116,14 +125,28 @@ func (o *Order) Replay(emit func()) {
 	o.host.Replay(emit)
 }
 
-// queue is a heap of files by their bounds.
+// queue is a heap of files by their ranks and bounds.
 type queue []*entry
+
+// noteLaterBounds sets entry.later. It stays valid, because a bound only moves once its rank is read.
+func (q queue) noteLaterBounds() {
+	from := slices.Repeat([]int64{eventtime.Unbounded}, len(q)+1) // the lowest bound from each rank on
+	for _, e := range q {
+		from[e.rank] = min(from[e.rank], e.bound)
+	}
+	for rank := len(q) - 1; rank >= 0; rank-- {
+		from[rank] = min(from[rank], from[rank+1])
+	}
+	for _, e := range q {
+		e.later = from[e.rank+1]
+	}
+}
 
 func (q queue) lowest() int64 {
 	if len(q) == 0 {
 		return eventtime.Unbounded
 	}
-	return q[0].bound
+	return min(q[0].bound, q[0].later)
 }
 
 func (q queue) Len() int      { return len(q) }
@@ -131,6 +154,9 @@ func (q queue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
 func (q *queue) Push(e any)   { *q = append(*q, e.(*entry)) }
 
 func (q queue) Less(i, j int) bool {
+	if q[i].rank != q[j].rank {
+		return q[i].rank < q[j].rank
+	}
 	if q[i].bound != q[j].bound {
 		return q[i].bound < q[j].bound
 	}

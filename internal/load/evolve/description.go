@@ -75,7 +75,7 @@ type part struct {
 	Target     string          `json:"target,omitempty"`  // what a built-in spout reads, or a sink writes
 	Group      string          `json:"group,omitempty"`   // the name under which a server knows a built-in spout
 	Earlier    string          `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began
-	Lacks      string          `json:"lacks,omitempty"`   // why the offsets of a spout do not name all that it has read
+	Lost       *lostFiles      `json:"lost,omitempty"`    // what a spout has read, and its offsets no longer name
 	Former     []string        `json:"former,omitempty"`  // the other targets that a query has written
 	Columns    []string        `json:"columns,omitempty"` // of a spout that reads its fields by position
 	Offsets    bool            `json:"offsets,omitempty"`

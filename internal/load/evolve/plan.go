@@ -209,7 +209,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored[len(stored)-1].Was = ""
 			stored[len(stored)-1].Expired = false
 			stored[len(stored)-1].Earlier = ""
-			stored[len(stored)-1].Lacks = ""
+			stored[len(stored)-1].Lost = nil
 			stored[len(stored)-1].Former = nil
 			stored[len(stored)-1].Floor = nil
 			stored[len(stored)-1].Since = ""

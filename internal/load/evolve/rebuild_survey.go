@@ -14,7 +14,6 @@ import (
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/timerange"
-	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
 // Surveyor asks the connectors of a version what only they know about a rebuild.
@@ -45,25 +44,6 @@ func (r *rebuilding) noteOffers() {
 	}
 }
 
-// noteResetFiles notes what the spouts of files before a rebuilt bolt had read, if they start over with the same path. A table needs only its
-// present files.
-func (r *rebuilding) noteResetFiles(id string) {
-	for _, spout := range sourcesOf(r.version, id) {
-		o, n := r.former(spout), r.part(spout)
-		if o == nil || !r.startsEmpty(spout) || !n.of.Has(trait.Files) {
-			continue
-		}
-		hasSameSource := o.Class == n.Class && o.Target == n.Target && o.Earlier == ""
-		isTable := n.of.Reloads() || n.of.ReloadsByDifference()
-		if hasSameSource && !isTable {
-			if r.resetFiles == nil {
-				r.resetFiles = map[string]history.Range{}
-			}
-			r.resetFiles[spout] = r.rangeOf(spout, false)
-		}
-	}
-}
-
 // NeedsSurvey reports whether Survey would ask anything.
 func (p *Plan) NeedsSurvey() bool { return p.begins || len(p.offers) > 0 }
 
@@ -91,23 +71,12 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.written = max(missing.written, extent.GoneWritten)
 		}
 		missing.present = max(missing.present, extent.Latest)
-		if n := find(p.described.Parts, spout); n != nil && n.Lacks != "" {
-			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, n.Lacks))
-			missing.isUndated = true
+		if n := find(p.described.Parts, spout); n != nil && n.Lost != nil {
+			missing.noteEarlierReset(n)
 		}
 	}
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {
-		if extent, _ := s.Extent(spout, p.resetFiles[spout]); len(extent.Removed) > 0 { // the spout reports an error when it reads
-			missing.clauses = append(missing.clauses, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(extent.Removed)))
-			// GoneUntil lacks the files that were only renamed.
-			missing.until, missing.isUndated = max(missing.until, extent.GoneUntil), true
-			missing.present = max(missing.present, extent.Latest)
-			missing.noteHole(spout, extent)
-			shouldNeverHaveCounted := p.accepted.Has(consent.Deletes) && p.since == "" // rows before a range still stem from them
-			if !shouldNeverHaveCounted {
-				find(p.described.Parts, spout).Lacks = "it was reset without some files that it had read"
-			}
-		}
+		p.surveyReset(s, spout, &missing)
 	}
 	if p.written > 0 { // rows can be ahead of their time
 		missing.present = min(cmp.Or(missing.present, p.written), p.written)
@@ -188,7 +157,7 @@ func (g gaps) end() int64 {
 
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
 func (p *Plan) guardAgainst(missing gaps) {
-	p.rebuild.Lossy, p.hasEditedFile = true, missing.hasEdits
+	p.rebuild.Lossy, p.hasGaps, p.hasEditedFile = true, true, missing.hasEdits
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
 	precedesWrite := false // a range begins before the last file that is gone was written
@@ -404,6 +373,9 @@ func (p *Plan) Snapshots() []string { return p.snapshots }
 // SafeSince returns the earliest --since with which the rebuild would not lack input; "": it lacks none, or no such time is known. It follows Survey.
 func (p *Plan) SafeSince() string { return p.safeSince }
 
+// HasGaps reports whether a part of the history is known to be gone, also if it is before the range. It follows Survey.
+func (p *Plan) HasGaps() bool { return p.hasGaps }
+
 // HasEditedFile reports whether a gap of the history is a file that is there in another version, which a replay leaves out. It follows Survey.
 func (p *Plan) HasEditedFile() bool { return p.hasEditedFile }
 
@@ -484,7 +456,7 @@ type rebuildPlan struct {
 	phase      plan.Phase    // of the rebuild that the checkpoint has
 	dropped    []string      // the branch of an abandoned replay, whose carried tuples are history
 	offers     map[string]map[string]history.Range
-	resetFiles map[string]history.Range // see noteResetFiles
+	resetFiles map[string]*resetFiles // see noteResetFiles
 
 	written int64 // see Inventory.written
 
@@ -495,6 +467,7 @@ type rebuildPlan struct {
 	snapshots     []string // see Snapshots
 	siblings      []string // see warnOfSiblings
 	undatedGaps   string   // see UndatedGaps
+	hasGaps       bool     // see HasGaps
 	hasEditedFile bool     // see HasEditedFile
 	safeSince     string   // see SafeSince
 	comparesParts bool     // the user of Recompute has accepted gaps

@@ -39,7 +39,7 @@ func targetName(target string) string {
 
 // keepSource notes what a spout that keeps its offsets has read before, and warns of fields that it has read from other columns.
 func (d *deciding) keepSource(o, n *part) {
-	n.Earlier, n.Lacks = o.Earlier, o.Lacks
+	n.Earlier, n.Lost = o.Earlier, o.Lost
 	if o.Target != n.Target {
 		n.Earlier = o.Target
 	}

@@ -1,7 +1,9 @@
 package verify
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -73,7 +75,9 @@ func (v *verification) obstacleOf(c *plan.Component, output *Output) string {
 		return "verify can't read the target of a sink " + c.Implementation.Name
 	case len(v.version.EdgesInto(c.ID)) > 1 || v.sharesTable(c):
 		return "several queries or steps write its table"
-	case isComparer && path != "" && missing != nil: // opening it would create it
+	case isComparer && path != "" && errors.Is(missing, fs.ErrNotExist): // opening it would create it
+		return fmt.Sprintf("there is no database %s. If it is lost, run the job, which stops before it writes a row, and verify again for the repair", path)
+	case isComparer && path != "" && missing != nil:
 		return missing.Error()
 	}
 	if isView && path != "" {
@@ -100,7 +104,7 @@ func (v *verification) sharesTable(sink *plan.Component) bool {
 
 // judge returns the first doubt about an output that is not accepted.
 func (v *verification) judge(p *evolve.Plan, output *Output) string {
-	output.lacksInput = slices.ContainsFunc(p.Doubts(), losesInput)
+	output.lacksInput, output.hasGaps = slices.ContainsFunc(p.Doubts(), losesInput), p.HasGaps()
 	for _, d := range p.Doubts() {
 		if d.Reason == consent.Gaps && p.HasEditedFile() && !v.accepts(d.Reason) {
 			return d.Text + ". That is a flag of gstorm run, whose next start names the whole repair: verify afterwards"

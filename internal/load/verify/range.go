@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/rowdiff"
@@ -20,7 +21,7 @@ const sinceAfterGap = "verify with a --since after the last row of the input tha
 // That time is only the beginning of the history if the table has no extra row after it. Otherwise it may be that of a single late row,
 // and the extra rows may be right ones from the days in between.
 func (v *verification) noteBeginning(o *Output, result history.Result) {
-	if result.Earliest == nil {
+	if isKnownWhole := v.accepts(consent.Deletes) && !o.hasGaps; result.Earliest == nil || isKnownWhole {
 		return
 	}
 	earliest := result.Earliest.Field + " " + result.Earliest.Value
@@ -36,12 +37,20 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 	switch {
 	case hasLater && (hasOlder || result.SkipsEarliest):
 		o.mayLoseRows = true
-		o.Notes = append(o.Notes, fmt.Sprintf("no repair is offered, because it may delete right rows: the history begins with %s, but that may be a late row, and the input of later rows may be gone too. To get one, %s",
-			earliest, sinceAfterGap))
+		o.Notes = append(o.Notes, fmt.Sprintf("no repair is offered, because it may delete right rows: the history begins with %s, but that may be a late row, and the input of later rows may be gone too. To get one, %s%s",
+			earliest, sinceAfterGap, v.wholeAdvice(o)))
 	case hasOlder:
 		o.reliableFrom = result.Next.Value
-		o.Notes = append(o.Notes, fmt.Sprintf("it has rows from before %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone", earliest))
+		o.Notes = append(o.Notes, fmt.Sprintf("it has rows from before %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone%s", earliest, v.wholeAdvice(o)))
 	}
+}
+
+// wholeAdvice returns the sentence for an output with old extra rows, if its sources know of no gap; otherwise "".
+func (v *verification) wholeAdvice(o *Output) string {
+	if o.hasGaps {
+		return ""
+	}
+	return ". This state knows of no input that is gone: if the table has no rows from before this state, as when you have only added a filter, verify with " + consent.Deletes.Flag()
 }
 
 // beginsBefore reports whether the range of an output begins before a time.

@@ -44,7 +44,7 @@ func (v *verification) noteRestoredNeighbours() {
 	}
 	for _, o := range v.report.Outputs {
 		isRestoredNeighbour := func(other *Output) bool { return other.isRestored && database(other) == database(o) }
-		if o.NotCompared != "" && slices.ContainsFunc(v.report.Outputs, isRestoredNeighbour) {
+		if o.NotCompared != "" && !o.lacksTable && slices.ContainsFunc(v.report.Outputs, isRestoredNeighbour) {
 			o.Notes = append(o.Notes, "its database was restored, so the repair does not start if this sink has lost a batch too. "+
 				"For a table, give the sink another name and another table, which gets the stored result. For rows that were appended, run the repair from a savepoint, as its error says")
 		}

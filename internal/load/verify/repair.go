@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/evolve"
@@ -22,11 +23,14 @@ const earlierRows = "rows from before a change of that table may be right as the
 func (v *verification) planRepair() {
 	var rebuilt []*Output
 	for _, output := range v.report.Outputs {
-		if !output.Differs() && !output.isRestored {
+		if !output.Differs() && !output.isRestored && !output.lacksTable {
 			continue
 		}
 		if output.isRestored {
 			output.Notes = append(output.Notes, "its database lacks batches that the job has written, as after the restore of a backup, so the job only starts with a repair")
+		}
+		if output.lacksTable {
+			output.Notes = append(output.Notes, "the repair writes all its rows. Unless its sink creates tables, as that of SQLite does, create the table first")
 		}
 		output.Notes = append(output.Notes, output.caveats...)
 		v.report.IsRunning = v.report.IsRunning || output.isRunning
@@ -87,34 +91,38 @@ func (v *verification) keepGonePart(output *Output) {
 // keepLastRange keeps the repair from the rows that the last rebuild has left alone on purpose, unless the user has given a range.
 func (v *verification) keepLastRange(output *Output) {
 	since := v.inventory.LastSince(v.plan.FormerID(output.id))
+	first := v.spanOfDifferences(output).Lowest
 	switch given, _ := v.version.Config[gstorm.RebuildSince].(string); {
 	case evolve.IsEarlier(given, since):
 		output.Notes = append(output.Notes, fmt.Sprintf(evolve.RewritesKeptRows, since))
-	case given == "" && output.repairFrom(since):
+	case given == "" && evolve.IsEarlier(first, since) && output.repairFrom(since):
 		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. "+
-			"Verify with that flag to leave them out, or with an earlier time for a repair that includes them, as after the restore of a backup", since))
+			"Verify with that flag to leave them out, or with --since %s for a repair that includes them, as after a fix or the restore of a backup", since, dayBefore(first)))
 	}
 }
 
-// differsOnlyEarlier reports whether the examples of an output are all its differences, and its repair would begin after them.
+// dayBefore returns a date that begins before a time in each zone.
+func dayBefore(text string) string {
+	at, _ := timerange.TimeOf(text) // it is a time
+	return time.UnixMilli(at).UTC().AddDate(0, 0, -1).Format(time.DateOnly)
+}
+
+// differsOnlyEarlier reports whether the repair of an output would begin after all its differences.
 func (v *verification) differsOnlyEarlier(output *Output) bool {
 	from, isLimited := timerange.TimeOf(output.reliableFrom)
+	span := v.spanOfDifferences(output)
+	last, hasTime := timerange.TimeOf(span.Highest)
+	return isLimited && hasTime && last < from && !output.isRestored
+}
+
+// spanOfDifferences returns the times of the first and the last row of an output that differs; zero: its rows have no time.
+func (v *verification) spanOfDifferences(output *Output) rowdiff.Span {
 	exits := v.plan.Rebuild().Exits
 	i := slices.IndexFunc(exits, func(e plan.Exit) bool { return e.To == output.id && e.Range != nil })
-	if !isLimited || i < 0 {
-		return false
+	if i < 0 || len(output.Tables) != 1 { // only a copy has several
+		return rowdiff.Span{}
 	}
-	mayBeRepaired := func(e rowdiff.Example) bool {
-		text := e.Key[exits[i].Range.Field]
-		if text == nil {
-			return true
-		}
-		at, isTime := timerange.TimeOf(*text)
-		return !isTime || at >= from
-	}
-	return !slices.ContainsFunc(output.Tables, func(t rowdiff.Table) bool {
-		return int64(len(t.Examples)) < t.Missing+t.Extra+t.Different || slices.ContainsFunc(t.Examples, mayBeRepaired)
-	})
+	return output.Tables[0].Spans[exits[i].Range.Field]
 }
 
 // repairFrom raises reliableFrom to a time, and reports whether that was later.

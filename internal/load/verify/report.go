@@ -52,6 +52,8 @@ type Output struct {
 	isRestored        bool // its target lacks batches that the checkpoint knows as written
 	hasEarlierLookups bool // see evolve.EarlierLookups
 	hasOpenWindows    bool // a bolt before it has results that wait for the watermark
+	lacksTable        bool // its target is gone
+	hasGaps           bool // a part of the history is gone, if only before the range
 	lacksInput        bool // a part of the history that it needs is gone
 	mayLoseRows       bool // its extra rows may be right ones, whose input is gone
 	hasNewFailures    bool // code before it has failed on more tuples than the job has dead letters of

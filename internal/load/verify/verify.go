@@ -246,6 +246,8 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	}
 	if err != nil {
 		output.Tables, output.NotCompared = nil, v.connectors.Secrets.Error(err).Error()
+		isCopy := v.version.CopiedSpout(v.version.Component(id)) != nil
+		output.lacksTable = errors.As(err, new(*history.MissingTableError)) && !isCopy
 	}
 	if i := slices.IndexFunc(output.Tables, isMostlyChanged); i >= 0 && !output.Differs() {
 		output.NotCompared = fmt.Sprintf("the job has written %d of its %d rows meanwhile: stop the job, and verify again", output.Tables[i].Changed, output.Tables[i].Rows)

@@ -69,8 +69,8 @@ type Table struct {
 	// Changed is how many others differ, but were written during the comparison, and are not known to have been right before.
 	Changed  int64     `json:"changed"`
 	Examples []Example `json:"examples,omitempty"`
-	// ExtraSpans has for each column the span of its texts among the extra rows.
-	ExtraSpans map[string]Span `json:"-"`
+	// Spans has for each column the span of its texts among the rows that differ, and ExtraSpans among the extra ones.
+	Spans, ExtraSpans map[string]Span `json:"-"`
 }
 
 // Span has the first and the last of some texts, in the order of bytes.
@@ -91,7 +91,8 @@ type Set struct {
 	examples map[uint64]Example
 	shown    map[Kind]int
 	changed  int64
-	spans    map[string]Span // see Table.ExtraSpans
+
+	spans, extraSpans map[string]Span // see Table.Spans
 }
 
 type counts struct {
@@ -101,7 +102,8 @@ type counts struct {
 
 // NewSet returns the set of a table. If none of its columns is of the key, all are.
 func NewSet(name string, columns []Column) *Set {
-	s := &Set{name: name, columns: slices.Clone(columns), seed: maphash.MakeSeed(), found: map[uint64]counts{}, examples: map[uint64]Example{}, shown: map[Kind]int{}, spans: map[string]Span{}}
+	s := &Set{name: name, columns: slices.Clone(columns), seed: maphash.MakeSeed(), found: map[uint64]counts{}, examples: map[uint64]Example{}, shown: map[Kind]int{}}
+	s.spans, s.extraSpans = map[string]Span{}, map[string]Span{}
 	if !slices.ContainsFunc(columns, func(c Column) bool { return c.IsKey }) {
 		for i := range s.columns {
 			s.columns[i].IsKey = true
@@ -115,7 +117,7 @@ func (s *Set) Add(want, has Row) {
 	row, example := want, Example{Kind: Different}
 	if want == nil {
 		row, example.Kind = has, Extra
-		s.widenSpans(has)
+		s.widen(s.extraSpans, has)
 	} else if has == nil {
 		example.Kind = Missing
 	}
@@ -127,6 +129,8 @@ func (s *Set) Add(want, has Row) {
 	if !hasOtherValues {
 		return
 	}
+	s.widen(s.spans, want)
+	s.widen(s.spans, has)
 	id := s.idOf(row)
 	n := s.found[id]
 	*map[Kind]*int32{Missing: &n.missing, Extra: &n.extra, Different: &n.different}[example.Kind]++
@@ -140,16 +144,18 @@ func (s *Set) Add(want, has Row) {
 	s.examples[id] = example
 }
 
-func (s *Set) widenSpans(row Row) {
-	for i, c := range s.columns {
-		if row[i] == nil {
+// widen adds the texts of a row, which may be nil, to some spans.
+func (s *Set) widen(spans map[string]Span, row Row) {
+	for i, text := range row {
+		if text == nil {
 			continue
 		}
-		span, has := s.spans[c.Name]
+		name := s.columns[i].Name
+		span, has := spans[name]
 		if !has {
-			span.Lowest = *row[i]
+			span.Lowest = *text
 		}
-		s.spans[c.Name] = Span{min(span.Lowest, *row[i]), max(span.Highest, *row[i])}
+		spans[name] = Span{min(span.Lowest, *text), max(span.Highest, *text)}
 	}
 }
 
@@ -206,7 +212,7 @@ func (s *Set) Exclude(row Row) {
 
 // Table returns the result.
 func (s *Set) Table() Table {
-	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, ExtraSpans: s.spans}
+	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, Spans: s.spans, ExtraSpans: s.extraSpans}
 	for _, n := range s.found {
 		t.Missing, t.Extra, t.Different = t.Missing+int64(n.missing), t.Extra+int64(n.extra), t.Different+int64(n.different)
 	}
