@@ -1,6 +1,7 @@
 package evolve
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -141,6 +143,16 @@ func (inv *Inventory) Add(c *state.Change) error {
 	}
 	s.values, s.bytes = s.values+1, s.bytes+uint64(len(c.Key)+len(c.Value))
 	return nil
+}
+
+// AddSection counts the values that are left in their files, by estimates. Add has got the first value of their section, and a plan only depends
+// on one value of a query or a declared state.
+func (inv *Inventory) AddSection(section *spill.Section) {
+	s := cmp.Or(inv.components[section.Component].sizes[section.State], &size{}) // a state may have the name of an outbox
+	s.values += uint64(section.Entries)
+	for _, sampled := range section.Sample {
+		s.bytes += uint64(sampled.Size) << spill.SampleBits
+	}
 }
 
 func (inv *Inventory) readDescription(value []byte) error {

@@ -57,6 +57,7 @@ type Plan struct {
 	ids       map[string]string    // the new id of each stored component that has one
 	rereads   map[string]bool      // see noteRereads
 	replaced  map[string]bool      // see checkHeir
+	migrating map[string]bool      // the bolts whose declared states have another version than the stored ones
 	foreign   bool
 
 	editedQueries []EditedQuery
@@ -170,7 +171,10 @@ func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (
 	if next.Shared = made.shareViews(stored, version, live); next.Shared != nil {
 		next.Format = sharedFormat
 	}
-	made.described = next
+	made.described, made.migrating = next, map[string]bool{}
+	for i := range p.Components {
+		made.migrating[p.Components[i].ID] = inv.needsMigration(&p.Components[i])
+	}
 	made.current = bytes.Equal(encode(next), encode(before)) && len(pending) == 0 && made.rebuild == nil // a later phase deletes hidden state
 	return made, nil
 }

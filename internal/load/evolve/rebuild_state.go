@@ -79,10 +79,11 @@ func forwards(role plan.Role, phase plan.Phase) bool {
 // Rebuild returns the rebuild that the version begins or resumes; nil: there is none.
 func (p *Plan) Rebuild() *plan.Rebuild { return p.rebuild }
 
-// KeepsValuesOf reports whether Convert passes on each value of a bolt's state as it is. name is "" for what a built-in bolt keeps.
+// KeepsValuesOf reports whether each value of a bolt's state stays as it is, in Convert and in the bolt's migrations. name is "" for what a built-in bolt keeps.
 func (p *Plan) KeepsValuesOf(id, name string) bool {
 	t := p.routes[id]
-	if t == nil || p.rebuild != nil || len(p.shared.leaving) > 0 {
+	isRebuilt := p.rebuild != nil && slices.Contains(p.rebuild.Branch, id)
+	if t == nil || isRebuilt || p.migrating[id] || len(p.shared.leaving) > 0 {
 		return false
 	}
 	isConverted := t.own != nil || t.whole != nil || t.order != nil || t.retyping != nil

@@ -1,13 +1,10 @@
 package launch
 
 import (
-	"bytes"
-	"cmp"
 	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
@@ -52,7 +49,7 @@ type evolving struct {
 	loaded   uint64         // the number of the checkpoint for which the plan was made
 	last     uint64         // that of the last checkpoint which this worker has stored
 	pending  bool           // the description is not stored yet
-	converts bool           // the plan was made of all values, and may change them
+	converts bool           // the plan may change values
 	first    []state.Change // what the first checkpoint adds; nil: it is not computed yet
 }
 
@@ -111,7 +108,7 @@ func (e *evolving) LoadInPlace(f func(*state.Change) error, section func(*spill.
 
 // staysInPlace reports whether a component can read the stored values of a state as they are.
 func (e *evolving) staysInPlace(id, name string) bool {
-	return !e.converts && slices.Contains(statesInPlace(e.wired.Component(id)), name) && e.plan.KeepsValuesOf(id, name)
+	return slices.Contains(statesInPlace(e.wired.Component(id)), name) && e.plan.KeepsValuesOf(id, name)
 }
 
 // statesInPlace returns the states that a component can read in place: "" for that of a query, and the declared ones that are neither collections
@@ -137,35 +134,34 @@ func (e *evolving) load(inPlace func(component, state string) bool, f func(*stat
 	if e.converts {
 		of = nil // keys and components may change
 	}
-	var failed error
-	convert := func(c *state.Change) error {
-		return cmp.Or(e.plan.Convert(c, func(next *state.Change, used bool) {
-			if used && failed == nil && (!e.converts || e.own.Has(next)) {
-				failed = f(next)
-			}
-		}), failed)
+	// A later read would end that of the sections. It would also need their values, which this one knows to stay as they are.
+	converted := &conversion{plan: e.plan, isNoted: e.pending && e.sorting > 0}
+	mayBeForeign := e.converts
+	converted.use = func(next *state.Change) error {
+		if mayBeForeign && !e.own.Has(next) {
+			return nil
+		}
+		return f(next)
 	}
-	err := e.checkNumber(e.readInPlace(of, inPlace, convert, section))
-	if err != nil {
+	if err := e.checkNumber(e.readInPlace(of, inPlace, converted.add, section)); err != nil {
 		return e.loaded, err
 	}
-	err = e.plan.Finish(func(next *state.Change, used bool) {
-		if used && failed == nil && e.own.Has(next) {
-			failed = f(next)
-		}
-	})
-	return e.loaded, cmp.Or(err, failed)
+	mayBeForeign = true
+	err := converted.finish()
+	if converted.isNoted && err == nil {
+		e.first = converted.changes()
+	}
+	return e.loaded, err
 }
 
 // makePlan decides what becomes of the state. The error is an *evolve.RefusedError if the state does not fit.
 func (e *evolving) makePlan(connectors evolve.Surveyor) (err error) {
 	inv := &evolve.Inventory{}
 	_, isPartial := e.Commits.(Selective)
-	leaveOut := func(*spill.Section) { isPartial = true }
 	isOnlyCounted := func(id, name string) bool { // the version lacks the bolts of its shared views so far
 		return name == "" || slices.Contains(statesInPlace(e.version.Component(id)), name)
 	}
-	if e.loaded, err = e.readInPlace(selection.Of(e.version, nil), isOnlyCounted, inv.Add, leaveOut); err != nil {
+	if e.loaded, err = e.readInPlace(selection.Of(e.version, nil), isOnlyCounted, inv.Add, inv.AddSection); err != nil {
 		return err
 	}
 	if e.converts = !inv.Unchanged(e.version); isPartial && e.converts {
@@ -233,7 +229,7 @@ func (e *evolving) Pending() bool {
 // Commit implements host.Commits.
 func (e *evolving) Commit(number uint64, changes []state.Change) error {
 	if e.pending && e.first == nil {
-		first, err := e.conversion()
+		first, err := e.convertAgain()
 		if err != nil {
 			return err
 		}
@@ -249,33 +245,17 @@ func (e *evolving) Commit(number uint64, changes []state.Change) error {
 	return nil
 }
 
-// conversion returns the changes that make the stored state that of the plan. Only the worker that stores checkpoints needs them, so it reads the
-// state once more. Deletions come first, because a moved value may take the place of another one.
-func (e *evolving) conversion() (changes []state.Change, err error) {
-	description, _ := e.plan.Description()
-	description.Written = time.Now().UnixMilli()
-	puts := []state.Change{description}
+// convertAgain returns conversion.changes. Only the worker that stores checkpoints needs them, so it reads the state once more.
+func (e *evolving) convertAgain() ([]state.Change, error) {
+	converted := &conversion{plan: e.plan, isNoted: true, use: func(*state.Change) error { return nil }}
 	if e.loaded == 0 {
-		return puts, nil
+		return converted.changes(), nil
 	}
-	err = e.reread(nil, func(c *state.Change) error {
-		stays := c.Component == state.Description
-		err := e.plan.Convert(c, func(next *state.Change, _ bool) {
-			same := next.Component == c.Component && next.State == c.State && next.Key == c.Key
-			if stays = stays || same; !same || !bytes.Equal(next.Value, c.Value) {
-				puts = append(puts, *next)
-				puts[len(puts)-1].Value = slices.Clone(next.Value)
-			}
-		})
-		if !stays {
-			changes = append(changes, state.Change{Component: c.Component, State: c.State, Key: c.Key, Written: description.Written})
-		}
-		return err
-	})
-	if err == nil {
-		err = e.plan.Finish(func(next *state.Change, _ bool) { puts = append(puts, *next) })
+	if err := e.reread(nil, converted.add); err != nil {
+		return nil, err
 	}
-	return append(changes, puts...), err
+	err := converted.finish()
+	return converted.changes(), err
 }
 
 // Stored implements host.CommitsStored.
