@@ -52,8 +52,8 @@ type files struct {
 	replaced   forgotten                        // the files whose names others have taken, with --accept-loss
 	keyed      *keyedlog.Check                  // nil: the rows have no key
 	hasChanges bool                             // see followed.hasChanges
-	openedAt   time.Time
-	isPlanned  bool // keyed knows the files
+	openedAt   time.Time                        // see merge.Span.Found
+	isPlanned  bool                             // keyed knows the files
 	doubts     decimalDoubts
 	inOrder    []string          // names, in the order in which they are read
 	found      map[string]*entry // the files of rotated logs, by their names when the run began

@@ -3,7 +3,6 @@ package sinkcore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -122,7 +121,7 @@ func (c *comparer) read(ctx context.Context, t *gstorm.Tuple) (*Change, error) {
 func (c *comparer) describe(ctx context.Context, name string) (*Table, error) {
 	if c.changes.tables[name] == nil {
 		if exists, err := c.Exists(ctx, name); !exists {
-			return nil, errors.Join(err, &history.MissingTableError{Table: name})
+			return nil, cmp.Or(err, error(&history.MissingTableError{Table: name}))
 		}
 	}
 	return c.changes.table(ctx, name)

@@ -255,8 +255,14 @@ func (r *rebuilding) addWatermark(id string) {
 		r.spec.Watermarks[id] = *h.watermark
 	default:
 		r.spec.Watermarks[id] = plan.NoWatermark
+		if h.holdsNoWindow() {
+			r.withoutInput = append(r.withoutInput, id)
+		}
 	}
 }
+
+// HasHadNoInput reports whether a bolt of the rebuild goes by event time, and has stored neither a watermark nor a window.
+func (p *Plan) HasHadNoInput(id string) bool { return slices.Contains(p.withoutInput, id) }
 
 // hasReadAll reports whether all sources of a bolt are files that were read to their ends. Older checkpoints tell the end only so.
 func (r *rebuilding) hasReadAll(id string) bool {

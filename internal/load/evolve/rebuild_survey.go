@@ -465,6 +465,7 @@ type rebuildPlan struct {
 	results       []result
 	calls         []string // see Calls
 	snapshots     []string // see Snapshots
+	withoutInput  []string // see HasHadNoInput
 	siblings      []string // see warnOfSiblings
 	undatedGaps   string   // see UndatedGaps
 	hasGaps       bool     // see HasGaps

@@ -92,10 +92,12 @@ func (v *verification) keepGonePart(output *Output) {
 func (v *verification) keepLastRange(output *Output) {
 	since := v.inventory.LastSince(v.plan.FormerID(output.id))
 	first := v.spanOfDifferences(output).Lowest
+	_, isDated := timerange.TimeOf(first)
+	mayDifferEarlier := !isDated || evolve.IsEarlier(first, since)
 	switch given, _ := v.version.Config[gstorm.RebuildSince].(string); {
 	case evolve.IsEarlier(given, since):
 		output.Notes = append(output.Notes, fmt.Sprintf(evolve.RewritesKeptRows, since))
-	case given == "" && evolve.IsEarlier(first, since) && output.repairFrom(since):
+	case given == "" && mayDifferEarlier && output.repairFrom(since):
 		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. "+
 			"Verify with that flag to leave them out, or with --since %s for a repair that includes them, as after a fix or the restore of a backup", since, dayBefore(first)))
 	}
@@ -103,7 +105,7 @@ func (v *verification) keepLastRange(output *Output) {
 
 // dayBefore returns a date that begins before a time in each zone.
 func dayBefore(text string) string {
-	at, _ := timerange.TimeOf(text) // it is a time
+	at, _ := timerange.TimeOf(text) // without one, it is 0
 	return time.UnixMilli(at).UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 }
 

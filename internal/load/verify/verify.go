@@ -147,6 +147,7 @@ func (v *verification) recompute(ctx context.Context) error {
 	watching.Wait()
 	v.noteFailures(letters)
 	v.noteLateRows(worker.Snapshot().Components)
+	v.noteNewWindows(worker.Snapshot().Components)
 	if closing := worker.Secrets.Close(); errors.Is(err, history.ErrCompared) {
 		return closing
 	}
@@ -208,6 +209,20 @@ func (v *verification) noteLateRows(components []stats.Component) {
 			if output.Tables != nil && output.Skipped == "" && v.leadsTo(c.ID, output.id) {
 				output.Skipped = fmt.Sprintf("%s that came too late for %s, and that the table and the computed result both lack: raise the lag of the spout or the allowed lateness, and verify again",
 					stats.Quantity(int(c.Lost), "tuple"), c.ID)
+			}
+		}
+	}
+}
+
+// noteNewWindows keeps a table from being called equal if the history has input for a window that has got none in the job, so that all of it counts as open.
+func (v *verification) noteNewWindows(components []stats.Component) {
+	for _, c := range components {
+		if c.Executed == 0 || !v.plan.HasHadNoInput(c.ID) {
+			continue
+		}
+		for _, output := range v.report.Outputs {
+			if output.Tables != nil && output.Skipped == "" && v.leadsTo(c.ID, output.id) {
+				output.Skipped = fmt.Sprintf("the results of %s, which has had no input since it was added: --rebuild %s --write fills the table", c.ID, output.Name)
 			}
 		}
 	}
