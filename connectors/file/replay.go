@@ -265,12 +265,7 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if r.rotates {
 		r.sortRotated(&search)
 	}
-	var spans []merge.Span
-	for _, label := range r.names {
-		spans = append(spans, r.past[label].Span)
-	}
-	ranks := merge.ByArrival(spans, r.readsByName())
-	r.planKeyed(&search, ranks)
+	r.planKeyed(&search)
 	first := func(label string) int64 {
 		t, err := r.past[label].open(&search, r.limits.Small())
 		if t == nil || err != nil { // reading it reports that
@@ -278,10 +273,22 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 		}
 		return r.probe(t)
 	}
-	r.order = merge.NewOrder(r.names, ranks, r.host, mostBegun, first)
+	r.order = merge.NewOrder(r.names, r.ranks(), r.host, mostBegun, first)
 	r.paused, r.begun, r.read = map[string]*tail{}, map[string]place{}, map[string]json.RawMessage{}
 	r.task, r.limits, r.opener = task, r.limits.Counted(task), r.resume
 	return nil
+}
+
+// ranks returns those of merge.NewOrder. A log of changes goes by its names, so that a rebuild puts the file of an earlier day that came late in its place.
+func (r *replayed) ranks() []int {
+	if r.readsByName() {
+		return merge.Sequence(len(r.names))
+	}
+	var spans []merge.Span
+	for _, label := range r.names {
+		spans = append(spans, r.past[label].Span)
+	}
+	return merge.ByArrival(spans)
 }
 
 // sortRotated puts the files of a log in the order in which they were written.

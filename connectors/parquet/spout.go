@@ -148,7 +148,7 @@ func (f *files) ranks() []int {
 	for _, name := range f.own {
 		spans = append(spans, f.past.cut[name].Span)
 	}
-	return merge.ByArrival(spans, false)
+	return merge.ByArrival(spans)
 }
 
 // firstTime returns the first event time in a file. Errors are reported when the file is read.

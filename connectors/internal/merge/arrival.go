@@ -24,8 +24,7 @@ func (s Span) Extended(hadOffset bool, found, now time.Time) Span {
 }
 
 // ByArrival returns the ranks of some files for NewOrder. Files whose spans overlap, as those of growing logs do, have the same rank.
-// With byName they are ranked among themselves in the order of the list.
-func ByArrival(spans []Span, byName bool) []int {
+func ByArrival(spans []Span) []int {
 	order := Sequence(len(spans))
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(spans[a].Found, spans[b].Found) })
 	ranks, rank, until := make([]int, len(spans)), -1, int64(0)
@@ -34,13 +33,6 @@ func ByArrival(spans []Span, byName bool) []int {
 			rank++
 		}
 		ranks[file], until = rank, max(until, spans[file].Advanced)
-	}
-	if !byName {
-		return ranks
-	}
-	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(a, b)) })
-	for place, file := range order {
-		ranks[file] = place
 	}
 	return ranks
 }

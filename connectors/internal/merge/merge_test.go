@@ -70,7 +70,7 @@ func TestRanksComeBeforeEventTimes(t *testing.T) {
 
 func TestByArrival(t *testing.T) {
 	spans := []Span{{50, 51}, {10, 12}, {10, 30}, {}, {20, 21}, {40, 41}}
-	if got, want := fmt.Sprint(ByArrival(spans, false), ByArrival(spans, true)), "[3 1 1 0 1 2] [5 1 2 0 3 4]"; got != want {
+	if got, want := fmt.Sprint(ByArrival(spans)), "[3 1 1 0 1 2]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

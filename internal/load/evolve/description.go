@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/model/timerange"
@@ -72,24 +73,24 @@ type part struct {
 	Unused  bool   `json:"unused,omitempty"` // the topology no longer has it
 
 	// The meaning of its state.
-	Target     string          `json:"target,omitempty"`  // what a built-in spout reads, or a sink writes
-	Group      string          `json:"group,omitempty"`   // the name under which a server knows a built-in spout
-	Earlier    string          `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began
-	Lost       *lostFiles      `json:"lost,omitempty"`    // what a spout has read, and its offsets no longer name
-	Former     []string        `json:"former,omitempty"`  // the other targets that a query has written
-	Columns    []string        `json:"columns,omitempty"` // of a spout that reads its fields by position
-	Offsets    bool            `json:"offsets,omitempty"`
-	Key        []string        `json:"key,omitempty"`       // the fields whose values begin its keys, in that order
-	KeyTypes   gstorm.Types    `json:"key_types,omitempty"` // the declared types of these fields
-	Shape      string          `json:"shape,omitempty"`     // the options without which its values can't be read
-	Aggregates []window.Output `json:"aggregates,omitempty"`
-	Compared   map[int]string  `json:"compared,omitempty"` // see window.ComparedTypes
-	Query      *query          `json:"query,omitempty"`
-	Expired    bool            `json:"expired,omitempty"` // an earlier version of the query has forgotten rows of its result
-	Sides      []side          `json:"sides,omitempty"`
-	States     []string        `json:"states,omitempty"`
-	Timers     bool            `json:"timers,omitempty"`
-	Sources    []string        `json:"sources,omitempty"` // the ids of the spouts upstream
+	Target     string             `json:"target,omitempty"`  // what a built-in spout reads, or a sink writes
+	Group      string             `json:"group,omitempty"`   // the name under which a server knows a built-in spout
+	Earlier    string             `json:"earlier,omitempty"` // another Target that a spout has read since its offsets began
+	Lost       *history.LostFiles `json:"lost,omitempty"`    // what a spout has read, and its offsets no longer name
+	Former     []string           `json:"former,omitempty"`  // the other targets that a query has written
+	Columns    []string           `json:"columns,omitempty"` // of a spout that reads its fields by position
+	Offsets    bool               `json:"offsets,omitempty"`
+	Key        []string           `json:"key,omitempty"`       // the fields whose values begin its keys, in that order
+	KeyTypes   gstorm.Types       `json:"key_types,omitempty"` // the declared types of these fields
+	Shape      string             `json:"shape,omitempty"`     // the options without which its values can't be read
+	Aggregates []window.Output    `json:"aggregates,omitempty"`
+	Compared   map[int]string     `json:"compared,omitempty"` // see window.ComparedTypes
+	Query      *query             `json:"query,omitempty"`
+	Expired    bool               `json:"expired,omitempty"` // an earlier version of the query has forgotten rows of its result
+	Sides      []side             `json:"sides,omitempty"`
+	States     []string           `json:"states,omitempty"`
+	Timers     bool               `json:"timers,omitempty"`
+	Sources    []string           `json:"sources,omitempty"` // the ids of the spouts upstream
 
 	// Floor is plan.Component.Floor, as the last rebuild has left it.
 	Floor *timerange.Floor `json:"floor,omitempty"`

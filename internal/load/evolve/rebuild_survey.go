@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/timerange"
+	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
 // Surveyor asks the connectors of a version what only they know about a rebuild.
@@ -42,6 +43,79 @@ func (r *rebuilding) noteOffers() {
 		}
 		r.offers[found[1]] = ranges
 	}
+}
+
+// areBack reports whether lost files were restored.
+func areBack(s Surveyor, spout string, l *history.LostFiles) bool {
+	if l.Ends == nil {
+		return false
+	}
+	extent, err := s.Extent(spout, history.Range{Cut: l.Ends})
+	return err == nil && len(extent.Removed) == 0
+}
+
+// resetFiles is a spout of files that starts over.
+type resetFiles struct {
+	read history.Range
+	lost *history.LostFiles // at earlier resets
+}
+
+// noteResetFiles notes what the spouts of files before a rebuilt bolt had read, if they start over with the same path. A table needs only its
+// present files.
+func (r *rebuilding) noteResetFiles(id string) {
+	for _, spout := range sourcesOf(r.version, id) {
+		o, n := r.former(spout), r.part(spout)
+		if o == nil || !r.startsEmpty(spout) || !n.of.Has(trait.Files) {
+			continue
+		}
+		hasSameSource := o.Class == n.Class && o.Target == n.Target && o.Earlier == ""
+		isTable := n.of.Reloads() || n.of.ReloadsByDifference()
+		if hasSameSource && !isTable {
+			if r.resetFiles == nil {
+				r.resetFiles = map[string]*resetFiles{}
+			}
+			r.resetFiles[spout] = &resetFiles{r.rangeOf(spout, false), o.Lost}
+		}
+	}
+}
+
+// surveyReset adds to the gaps the files without which a spout starts over, and notes them in its description.
+func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
+	reset := p.resetFiles[spout]
+	extent, _ := s.Extent(spout, reset.read) // the spout reports an error when it reads
+	lost, clauses := reset.lost, extent.Removed
+	if lost != nil && areBack(s, spout, lost) {
+		lost = nil
+	}
+	if lost != nil {
+		clauses = slices.Insert(clauses, 0, "some were gone at an earlier reset")
+	}
+	if len(extent.Removed) > 0 {
+		isDated := extent.GoneUntil > 0 && !extent.HasRenamed
+		lost = lost.With(&history.LostFiles{Until: extent.GoneUntil, IsDated: isDated, Written: extent.GoneWritten, Ends: extent.RemovedEnds})
+		missing.noteHole(spout, extent)
+	}
+	if lost == nil {
+		return
+	}
+	missing.noteLost(fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(clauses)), lost)
+	missing.present = max(missing.present, extent.Latest)
+	if shouldNeverHaveCounted := p.accepted.Has(consent.Deletes) && p.since == ""; shouldNeverHaveCounted { // rows before a range still stem from them
+		return
+	}
+	find(p.described.Parts, spout).Lost = lost
+	p.Warnings = append(p.Warnings, fmt.Sprintf("spout %s would take these files for new input: if you restore them later, start with %s and a rebuild of its results", spout, flag(Reset, spout)))
+}
+
+// noteEarlierReset adds the files that a spout has lost at a reset.
+func (g *gaps) noteEarlierReset(spout *part) {
+	g.noteLost(fmt.Sprintf("the history of %s is incomplete: it was reset without some files that it had read (once they are restored, %s with a rebuild reads them)",
+		spout.ID, flag(Reset, spout.ID)), spout.Lost)
+}
+
+func (g *gaps) noteLost(clause string, lost *history.LostFiles) {
+	g.clauses = append(g.clauses, clause)
+	g.until, g.written, g.isUndated = max(g.until, lost.Until), max(g.written, lost.Written), g.isUndated || !lost.IsDated
 }
 
 // NeedsSurvey reports whether Survey would ask anything.
