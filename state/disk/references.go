@@ -15,12 +15,12 @@ type blocks [][]byte
 
 // reference is the place of a change in blocks.
 type reference struct {
-	window    window
+	fragment  fragment
 	block, at uint32
 }
 
-// window has a part of a name, filled up with zeros.
-type window [16]byte
+// fragment has a part of a name, filled up with zeros.
+type fragment [16]byte
 
 const (
 	referenceBytes = 24
@@ -29,7 +29,7 @@ const (
 	fetchedAtOnce = 32
 )
 
-func windowOf(name []byte) (w window) {
+func fragmentOf(name []byte) (w fragment) {
 	copy(w[:], name)
 	return w
 }
@@ -52,42 +52,42 @@ func (b blocks) fetch(list []reference) {
 	runtime.KeepAlive(sum)
 }
 
-// compare is the function compare for two changes whose names are the same before their windows. For others, only a result of 0 has a meaning.
+// compare is the function compare for two changes whose names are the same before their fragments. For others, only a result of 0 has a meaning.
 func (b blocks) compare(x, y reference) int {
-	if x.window != y.window {
-		return bytes.Compare(x.window[:], y.window[:])
+	if x.fragment != y.fragment {
+		return bytes.Compare(x.fragment[:], y.fragment[:])
 	}
 	first, firstHash, _ := b.read(x)
 	second, secondHash, _ := b.read(y)
 	return cmp.Or(bytes.Compare(first, second), cmp.Compare(secondHash, firstHash))
 }
 
-// sort sorts references whose names have the same first bytes, up to their windows at an offset. Those of one key keep their order.
+// sort sorts references whose names have the same first bytes, up to their fragments at an offset. Those of one key keep their order.
 // scratch has the same length.
 func (b blocks) sort(list, scratch []reference, offset int) {
 	if len(list) <= fewReferences {
 		slices.SortStableFunc(list, b.compare)
 		return
 	}
-	sortWindows(list, scratch)
+	sortFragments(list, scratch)
 	for len(list) > 0 {
 		n := 1
-		for n < len(list) && list[n].window == list[0].window {
+		for n < len(list) && list[n].fragment == list[0].fragment {
 			n++
 		}
 		if n > 1 {
-			b.sortTied(list[:n], scratch[:n], offset+len(window{}))
+			b.sortTied(list[:n], scratch[:n], offset+len(fragment{}))
 		}
 		list = list[n:]
 	}
 }
 
-// sortTied is sort for references whose windows are still those before the offset.
+// sortTied is sort for references whose fragments are still those before the offset.
 func (b blocks) sortTied(list, scratch []reference, offset int) {
 	longest := 0
 	for i := range list {
 		name, _, _ := b.read(list[i])
-		list[i].window, longest = windowOf(name[min(offset, len(name)):]), max(longest, len(name))
+		list[i].fragment, longest = fragmentOf(name[min(offset, len(name)):]), max(longest, len(name))
 	}
 	if longest > offset {
 		b.sort(list, scratch, offset)
@@ -96,12 +96,12 @@ func (b blocks) sortTied(list, scratch []reference, offset int) {
 	}
 }
 
-// sortWindows is a stable radix sort by the windows, which skips the bytes that all have in common.
-func sortWindows(list, scratch []reference) {
-	var differing window
+// sortFragments is a stable radix sort by the fragments, which skips the bytes that all have in common.
+func sortFragments(list, scratch []reference) {
+	var differing fragment
 	for i := range list {
 		for j := 0; j < len(differing); j += 8 {
-			word := binary.NativeEndian.Uint64(list[i].window[j:]) ^ binary.NativeEndian.Uint64(list[0].window[j:])
+			word := binary.NativeEndian.Uint64(list[i].fragment[j:]) ^ binary.NativeEndian.Uint64(list[0].fragment[j:])
 			binary.NativeEndian.PutUint64(differing[j:], binary.NativeEndian.Uint64(differing[j:])|word)
 		}
 	}
@@ -112,14 +112,14 @@ func sortWindows(list, scratch []reference) {
 		}
 		var next [256]int
 		for i := range from {
-			next[from[i].window[digit]]++
+			next[from[i].fragment[digit]]++
 		}
 		before := 0
 		for value, count := range next {
 			next[value], before = before, before+count
 		}
 		for i := range from {
-			place := &next[from[i].window[digit]]
+			place := &next[from[i].fragment[digit]]
 			to[*place] = from[i]
 			*place++
 		}

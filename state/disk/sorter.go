@@ -149,7 +149,7 @@ func (s *sorter) put(id sectionID, name []byte, hash uint16) {
 	if len(*list) == cap(*list) { // append would grow a long list by a quarter, and so copy it five times over
 		*list = slices.Grow(*list, len(*list))
 	}
-	*list = append(*list, reference{windowOf(name), uint32(len(s.blocks) - 1), uint32(len(*block))})
+	*list = append(*list, reference{fragmentOf(name), uint32(len(s.blocks) - 1), uint32(len(*block))})
 	before := len(*block)
 	text := binary.LittleEndian.AppendUint16(append(binary.AppendUvarint(*block, uint64(len(name))), name...), hash)
 	*block = append(binary.AppendUvarint(text, uint64(len(s.value))), s.value...)

@@ -102,7 +102,9 @@ func (o *Order) Yield(values []any) bool {
 	}
 	o.current.bound, o.left = max(o.current.bound, at), Turn
 	next := o.waiting[0]
-	if isBehind := next.rank == o.current.rank && next.bound < o.current.bound; !isBehind || !next.begun && o.begun >= o.most {
+	isNextBehind := next.rank == o.current.rank && next.bound < o.current.bound
+	hasRoomForNext := next.begun || o.begun < o.most
+	if !isNextBehind || !hasRoomForNext {
 		return false
 	}
 	heap.Push(&o.waiting, o.current)

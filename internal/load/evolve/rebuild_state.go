@@ -83,7 +83,9 @@ func (p *Plan) Rebuild() *plan.Rebuild { return p.rebuild }
 func (p *Plan) KeepsValuesOf(id, name string) bool {
 	t := p.routes[id]
 	isRebuilt := p.rebuild != nil && slices.Contains(p.rebuild.Branch, id)
-	if t == nil || isRebuilt || p.migrating[id] || len(p.shared.leaving) > 0 {
+	mergesSharedViews := len(p.shared.leaving) > 0
+	mayBeRewritten := isRebuilt || p.migrating[id] || mergesSharedViews
+	if t == nil || mayBeRewritten {
 		return false
 	}
 	isConverted := t.own != nil || t.whole != nil || t.order != nil || t.retyping != nil

@@ -14,7 +14,7 @@ import (
 type conversion struct {
 	plan    *evolve.Plan
 	use     func(*state.Change) error // gets the values of the new version
-	isNoted bool                      // changes will be called
+	isNoted bool                      // it collects the deletes and puts for the method changes
 
 	deletes, puts []state.Change
 	failed        error // of use

@@ -134,7 +134,7 @@ func (e *evolving) load(inPlace func(component, state string) bool, f func(*stat
 	if e.converts {
 		of = nil // keys and components may change
 	}
-	// A later read would end that of the sections. It would also need their values, which this one knows to stay as they are.
+	// With sections, this load also collects the changes for the first checkpoint: a second read would close their files, or scan all their values.
 	converted := &conversion{plan: e.plan, isNoted: e.pending && e.sorting > 0}
 	mayBeForeign := e.converts
 	converted.use = func(next *state.Change) error {

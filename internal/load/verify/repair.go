@@ -114,7 +114,8 @@ func (v *verification) differsOnlyEarlier(output *Output) bool {
 	from, isLimited := timerange.TimeOf(output.reliableFrom)
 	span := v.spanOfDifferences(output)
 	last, hasTime := timerange.TimeOf(span.Highest)
-	return isLimited && hasTime && last < from && !output.isRestored
+	endsBeforeRepair := isLimited && hasTime && last < from
+	return endsBeforeRepair && !output.isRestored // a job only starts on a restored target with a repair
 }
 
 // spanOfDifferences returns the times of the first and the last row of an output that differs; zero: its rows have no time.
