@@ -73,13 +73,17 @@ func (f *files) planKeyed() {
 	f.keyed.Plan(unread)
 }
 
-// planKeyed tells the check of all files.
-func (r *replayed) planKeyed(search *finder) {
+// planKeyed tells the check of all files, in the order of their ranks.
+func (r *replayed) planKeyed(search *finder, ranks []int) {
 	if r.isPlanned = true; r.keyed == nil {
 		return
 	}
+	inOrder := make([]string, len(ranks))
+	for i, rank := range ranks {
+		inOrder[rank] = r.names[i]
+	}
 	var unread []keyedlog.File
-	for _, label := range r.names {
+	for _, label := range inOrder {
 		if e, _ := search.find(r.past[label]); e != nil { // reading it reports the error
 			unread = append(unread, keyedlog.File{Name: label, Modified: e.info.ModTime()})
 		}

@@ -73,7 +73,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	if err != nil {
 		return history.Extent{}, err
 	}
-	removed := r.clauses()
+	removed, counted := r.clauses(), slices.Clone(r.missing) // dropGone adds files that are listed below
 	lost := r.dropGone(&search)
 	extent := history.Extent{Missing: r.clauses(), Removed: removed}
 	intact := map[fileID]bool{}
@@ -107,31 +107,58 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
 		}
 	}
-	extent.GoneUntil, extent.HasRenamed = latestOf(r.missing, gone), renamed != nil
-	if hasForgottenNone := len(removed) == 0; hasForgottenNone {
-		extent.RemovedEnds = r.endsOf(slices.Concat(gone, renamed))
-	}
-	hole, holes := latestHole(gone, left)
-	if hasWildTime := hole == nil && 0 < extent.Latest && extent.Latest < extent.GoneUntil; hasWildTime { // old files are not later than all others
-		extent.GoneUntil = 0
-	}
-	if extent.HasExpired = holes < len(gone) || len(removed) > 0; hole != nil {
+	holes := holesAmong(gone, left)
+	expired := slices.DeleteFunc(slices.Clone(gone), func(p *pastFile) bool { return holes[p] })
+	extent.GoneUntil, extent.GoneWritten = endOfGaps(counted, gone, left, len(holes) > 0)
+	if extent.HasExpired = len(expired) > 0 || len(removed) > 0; len(holes) > 0 {
+		hole := slices.MaxFunc(slices.Collect(maps.Keys(holes)), func(a, b *pastFile) int {
+			return cmp.Or(cmp.Compare(a.written(), b.written()), cmp.Compare(b.label, a.label))
+		})
 		extent.Hole, extent.HoleWritten = hole.loss(), time.Unix(0, hole.written()).UnixMilli()
 	}
-	if extent.GoneUntil == 0 && hole == nil {
-		extent.GoneWritten = lastWritten(gone, left)
+	describe := func(gone []*pastFile, hasHoles bool) *history.LostFiles {
+		if len(counted)+len(gone)+len(renamed) == 0 {
+			return nil
+		}
+		lost := &history.LostFiles{}
+		lost.Until, lost.Written = endOfGaps(counted, gone, left, hasHoles)
+		if lost.IsDated = lost.Until > 0 && renamed == nil; len(counted) == 0 {
+			lost.Sample = r.sampleOf(slices.Concat(gone, renamed))
+		}
+		return lost
 	}
+	extent.Lost, extent.Expired = describe(gone, len(holes) > 0), describe(expired, false)
 	return extent, nil
 }
 
-// endsOf returns the offsets of the first and the last of some files by their names; nil: there are none.
-func (r *replayed) endsOf(files []*pastFile) map[string]json.RawMessage {
-	if len(files) == 0 {
-		return nil
+// endOfGaps returns history.Extent.GoneUntil and GoneWritten for the files that are missing.
+func endOfGaps(counted []forgotten, gone, left []*pastFile, hasHoles bool) (until, written int64) {
+	var latestLeft int64
+	for _, p := range left {
+		latestLeft = max(latestLeft, p.Latest)
 	}
-	byName := func(a, b *pastFile) int { return cmp.Compare(a.label, b.label) }
-	first, last := slices.MinFunc(files, byName), slices.MaxFunc(files, byName)
-	return map[string]json.RawMessage{first.id: r.cut[first.id], last.id: r.cut[last.id]}
+	until = latestOf(counted, gone)
+	if hasWildTime := !hasHoles && 0 < latestLeft && latestLeft < until; hasWildTime { // old files are not later than all others
+		until = 0
+	}
+	if until == 0 && !hasHoles {
+		written = lastWritten(gone, left)
+	}
+	return until, written
+}
+
+// mostSampled limits history.LostFiles.Sample, which each description of the state has.
+const mostSampled = 400
+
+// sampleOf returns history.LostFiles.Sample for one or more files.
+func (r *replayed) sampleOf(files []*pastFile) map[string]json.RawMessage {
+	slices.SortFunc(files, func(a, b *pastFile) int { return cmp.Compare(a.label, b.label) })
+	sample := map[string]json.RawMessage{}
+	for i := range mostSampled {
+		id := files[i*(len(files)-1)/(mostSampled-1)].id
+		sample[id] = r.cut[id]
+	}
+	return sample
 }
 
 // copyTime is how long after another a file may be written by the same copy of a directory.
@@ -150,9 +177,9 @@ func lastWritten(gone, left []*pastFile) int64 {
 	return time.Unix(0, last).UnixMilli()
 }
 
-// latestHole returns the newest file that is gone although an older one is left, by its name and time or by its event times, and how many
-// such files there are. left is sorted by name.
-func latestHole(gone, left []*pastFile) (hole *pastFile, holes int) {
+// holesAmong returns the files that are gone although an older one is left, by its name and time or by its event times. left is sorted by name.
+func holesAmong(gone, left []*pastFile) map[*pastFile]bool {
+	holes := map[*pastFile]bool{}
 	const day = 24 * 60 * 60 * 1000
 	earliest, latest := int64(math.MaxInt64-day), int64(0) // of the latest event times
 	oldest := make([]int64, len(left))                     // of the files up to each one
@@ -173,11 +200,9 @@ func latestHole(gone, left []*pastFile) (hole *pastFile, holes int) {
 		if hasExpiredByAge := p.written() > 0 && p.written()+copyTime.Nanoseconds() < oldest[len(left)-1]; hasExpiredByAge { // a late upload has outlived it
 			continue
 		}
-		if holes++; hole == nil || p.written() > hole.written() {
-			hole = p
-		}
+		holes[p] = true
 	}
-	return hole, holes
+	return holes
 }
 
 // written returns the modification time that a file had when it was read, in nanoseconds since 1970; 0: it is not known.
@@ -265,7 +290,8 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if r.rotates {
 		r.sortRotated(&search)
 	}
-	r.planKeyed(&search)
+	ranks := r.ranks()
+	r.planKeyed(&search, ranks)
 	first := func(label string) int64 {
 		t, err := r.past[label].open(&search, r.limits.Small())
 		if t == nil || err != nil { // reading it reports that
@@ -273,22 +299,35 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 		}
 		return r.probe(t)
 	}
-	r.order = merge.NewOrder(r.names, r.ranks(), r.host, mostBegun, first)
+	r.order = merge.NewOrder(r.names, ranks, r.host, mostBegun, first)
 	r.paused, r.begun, r.read = map[string]*tail{}, map[string]place{}, map[string]json.RawMessage{}
 	r.task, r.limits, r.opener = task, r.limits.Counted(task), r.resume
 	return nil
 }
 
-// ranks returns those of merge.NewOrder. A log of changes goes by its names, so that a rebuild puts the file of an earlier day that came late in its place.
+// ranks returns those of merge.NewOrder. The files of a log of changes are read one after the other. If all their names have dates, these come before
+// their arrival, so that a rebuild puts the file of an earlier day that came late in its place.
 func (r *replayed) ranks() []int {
-	if r.readsByName() {
-		return merge.Sequence(len(r.names))
+	spans, dates, areDated := make([]merge.Span, len(r.names)), make([]int64, len(r.names)), true
+	for i, label := range r.names {
+		var series string
+		spans[i] = r.past[label].Span
+		series, dates[i] = logname.Dated(r.past[label].Name)
+		areDated = areDated && series != ""
 	}
-	var spans []merge.Span
-	for _, label := range r.names {
-		spans = append(spans, r.past[label].Span)
+	ranks := merge.ByArrival(spans)
+	if !r.readsByName() {
+		return ranks
 	}
-	return merge.ByArrival(spans)
+	if !areDated {
+		clear(dates)
+	}
+	order := merge.Sequence(len(ranks))
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(dates[a], dates[b]), cmp.Compare(ranks[a], ranks[b])) })
+	for place, file := range order {
+		ranks[file] = place
+	}
+	return ranks
 }
 
 // sortRotated puts the files of a log in the order in which they were written.

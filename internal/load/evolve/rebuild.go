@@ -10,6 +10,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/query/job"
 )
@@ -405,7 +406,9 @@ func Recompute(stored *Inventory, version *plan.Plan, outputs []string) (*Plan, 
 	r.askConsent()
 	r.described.Parts = r.parts
 	r.spec.Names, r.spec.Compares = outputs, true
+	r.openRows = map[string]*history.Bound{}
 	for _, exit := range r.spec.Exits {
+		r.noteOpenRows(exit)
 		if _, isCopy := r.spec.Replays[exit.From]; isCopy { // the hidden tasks run with the first bolt of the branch
 			r.spec.Branch = append(r.spec.Branch, exit.To)
 		}

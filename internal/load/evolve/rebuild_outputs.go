@@ -8,6 +8,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/model/timerange"
@@ -87,9 +88,11 @@ type result struct {
 	boundsDeletes bool              // it can delete only the rows from a time on
 	isTotal       bool              // each of its rows can depend on input of any age
 	hasState      bool              // a row is computed from several events
+	isOfWindows   bool              // see Plan.IsOfWindows
 	hasOwnPeriod  bool              // the user's code computes its time, so a row may cover more than a day
 	totalsCalls   bool              // see Plan.TotalsCalls
 	allTimeStep   string            // see job.Traits.AllTimeStep
+	keepers       map[string]string // see rowKeepers
 }
 
 // noteResult adds the result of an exit to the plan, and gives the exit the range of --since.
@@ -108,6 +111,7 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	}
 	isCode := func(id string) bool { return !r.part(id).Builtin && r.part(id).Kind != spoutKind }
 	found.totalsCalls = (aggregates || accumulates) && slices.ContainsFunc(r.upstream(exit.From), isCode)
+	found.isOfWindows, found.keepers = r.afterWindows(exit.From), r.rowKeepers(exit.From, found.hasState)
 	found.isTotal = accumulates || aggregates && found.time == nil
 	if found.time != nil {
 		found.hasOwnPeriod = aggregates && found.time.Period == timerange.Period{} && r.isComputedByCode(exit.From, found.time.Field)
@@ -121,6 +125,48 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	}
 	r.results = append(r.results, found)
 	return found
+}
+
+// rowKeepers describes, by spout, a step up to a component that keeps the spout's rows for later changes. isAggregated says that its
+// results are computed from several rows. Otherwise a corrected row replaces its result, whether the former one is known or not.
+func (r *rebuilding) rowKeepers(id string, isAggregated bool) map[string]string {
+	keepers := map[string]string{}
+	for _, step := range r.upstream(id) {
+		for _, e := range r.version.EdgesInto(step) {
+			keeper := r.traitsOf(step).RowKeeper
+			if r.inputOf(e).Changes && isAggregated {
+				keeper = cmp.Or(keeper, "a table with a key")
+			}
+			for _, spout := range sourcesOf(r.version, e.From) {
+				keepers[spout] = cmp.Or(keepers[spout], keeper)
+			}
+		}
+	}
+	return keepers
+}
+
+// OpenRows returns the first rows of an output whose windows are still open; nil: it has none, or they are not known. It is for plans of Recompute.
+func (p *Plan) OpenRows(output string) *history.Bound { return p.openRows[output] }
+
+// noteOpenRows sets the result of OpenRows for an exit. It follows addWatermark.
+func (r *rebuilding) noteOpenRows(exit plan.Exit) {
+	if exit.Range == nil || !r.afterWindows(exit.From) {
+		return
+	}
+	for _, id := range r.upstream(exit.From) { // the last windows come first
+		window := r.traitsOf(id).Window
+		if n := r.part(id); n.Kind == "window" {
+			window = periodOf(n.of.Implementation.Options)
+		}
+		watermark, isKnown := r.spec.Watermarks[id]
+		if window == (timerange.Period{}) {
+			continue
+		}
+		if isKnown && watermark != plan.EndOfInput && watermark != plan.NoWatermark {
+			r.openRows[exit.To] = exit.Range.FirstOpen(window, watermark)
+		}
+		return
+	}
 }
 
 // isComputedByCode reports whether a field of a component is first emitted by the user's code.

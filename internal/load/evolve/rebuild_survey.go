@@ -47,10 +47,10 @@ func (r *rebuilding) noteOffers() {
 
 // areBack reports whether lost files were restored.
 func areBack(s Surveyor, spout string, l *history.LostFiles) bool {
-	if l.Ends == nil {
+	if l.Sample == nil {
 		return false
 	}
-	extent, err := s.Extent(spout, history.Range{Cut: l.Ends})
+	extent, err := s.Extent(spout, history.Range{Cut: l.Sample})
 	return err == nil && len(extent.Removed) == 0
 }
 
@@ -83,25 +83,24 @@ func (r *rebuilding) noteResetFiles(id string) {
 func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
 	reset := p.resetFiles[spout]
 	extent, _ := s.Extent(spout, reset.read) // the spout reports an error when it reads
-	lost, clauses := reset.lost, extent.Removed
-	if lost != nil && areBack(s, spout, lost) {
-		lost = nil
+	earlier, clauses := reset.lost, extent.Removed
+	if earlier != nil && areBack(s, spout, earlier) {
+		earlier = nil
 	}
-	if lost != nil {
+	if earlier != nil {
 		clauses = slices.Insert(clauses, 0, "some were gone at an earlier reset")
 	}
-	if len(extent.Removed) > 0 {
-		isDated := extent.GoneUntil > 0 && !extent.HasRenamed
-		lost = lost.With(&history.LostFiles{Until: extent.GoneUntil, IsDated: isDated, Written: extent.GoneWritten, Ends: extent.RemovedEnds})
-		missing.noteHole(spout, extent)
-	}
+	lost := earlier.With(extent.Lost)
 	if lost == nil {
 		return
 	}
-	missing.noteLost(fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(clauses)), lost)
+	missing.noteHole(spout, extent)
+	missing.noteLost(spout, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(clauses)), lost)
 	missing.present = max(missing.present, extent.Latest)
-	if shouldNeverHaveCounted := p.accepted.Has(consent.Deletes) && p.since == ""; shouldNeverHaveCounted { // rows before a range still stem from them
-		return
+	if p.accepted.Has(consent.Deletes) { // the files should never have counted, except for expired ones before a range
+		if lost = earlier.With(extent.Expired); lost == nil || p.since == "" {
+			return
+		}
 	}
 	find(p.described.Parts, spout).Lost = lost
 	p.Warnings = append(p.Warnings, fmt.Sprintf("spout %s would take these files for new input: if you restore them later, start with %s and a rebuild of its results", spout, flag(Reset, spout)))
@@ -109,12 +108,12 @@ func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
 
 // noteEarlierReset adds the files that a spout has lost at a reset.
 func (g *gaps) noteEarlierReset(spout *part) {
-	g.noteLost(fmt.Sprintf("the history of %s is incomplete: it was reset without some files that it had read (once they are restored, %s with a rebuild reads them)",
+	g.noteLost(spout.ID, fmt.Sprintf("the history of %s is incomplete: it was reset without some files that it had read (once they are restored, %s with a rebuild reads them)",
 		spout.ID, flag(Reset, spout.ID)), spout.Lost)
 }
 
-func (g *gaps) noteLost(clause string, lost *history.LostFiles) {
-	g.clauses = append(g.clauses, clause)
+func (g *gaps) noteLost(spout, clause string, lost *history.LostFiles) {
+	g.spouts, g.clauses = append(g.spouts, spout), append(g.clauses, clause)
 	g.until, g.written, g.isUndated = max(g.until, lost.Until), max(g.written, lost.Written), g.isUndated || !lost.IsDated
 }
 
@@ -138,6 +137,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	for _, spout := range slices.Sorted(maps.Keys(p.rebuild.Replays)) {
 		extent := p.surveySource(s, spout, strict)
 		if len(extent.Missing) > 0 {
+			missing.spouts = append(missing.spouts, spout)
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
@@ -158,6 +158,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	if missing.clauses != nil {
 		p.guardAgainst(missing)
 		p.doubtTotals()
+		p.doubtCorrections(missing.spouts)
 	}
 	p.warnOfEarlierInput()
 	if p.withoutFills != nil && p.Err() != nil && !p.isUnsurveyed {
@@ -193,6 +194,7 @@ func describeDeletes(r *timerange.Range) string {
 
 // gaps is what the sources of a rebuild lack.
 type gaps struct {
+	spouts    []string
 	clauses   []string
 	until     int64 // see history.Extent.GoneUntil
 	hasEdits  bool  // see history.Extent.IsEdited
@@ -375,6 +377,20 @@ func (p *Plan) doubtTotals() {
 	}
 }
 
+// doubtCorrections names the outputs after a step that keeps the rows of some spouts with gaps for later changes. Who accepts gaps knows that the state lacks input.
+func (p *Plan) doubtCorrections(spouts []string) {
+	if p.rebuild.Compares || p.accepted.Has(consent.Gaps) {
+		return
+	}
+	for _, r := range p.results {
+		if i := slices.IndexFunc(spouts, func(spout string) bool { return r.keepers[spout] != "" }); i >= 0 {
+			p.doubt(consent.Doubt{Reason: consent.Corrections, Text: fmt.Sprintf("%s follows %s, which has stored the rows of %s that are gone, and forgets them in a rebuild. "+
+				"A later change that concerns such a row, as a new price or a correction does, would then miss its result or count it twice. Restore that input first if such changes can come",
+				plan.ShortName(r.output), r.keepers[spouts[i]], spouts[i])})
+		}
+	}
+}
+
 // EarlierLookups is the rest of a sentence about an output with lookups, for which ReachesBeforeRange holds.
 const EarlierLookups = "has rows that also cover the time before --since, and all their input is computed with what the lookup table has now. " +
 	"To keep former prices, give that table the times from which they are valid, and join by these"
@@ -463,6 +479,11 @@ func (p *Plan) ReachesBeforeRange(output string) bool {
 	})
 }
 
+// IsOfWindows reports whether the rows of an output are results of windows, so that their times are those of their input.
+func (p *Plan) IsOfWindows(output string) bool {
+	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.isOfWindows })
+}
+
 // HasOwnPeriod reports whether the user's code computes the times of an output, so that a row may cover more than a day.
 func (p *Plan) HasOwnPeriod(output string) bool {
 	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.hasOwnPeriod })
@@ -532,7 +553,8 @@ type rebuildPlan struct {
 	offers     map[string]map[string]history.Range
 	resetFiles map[string]*resetFiles // see noteResetFiles
 
-	written int64 // see Inventory.written
+	written  int64                     // see Inventory.written
+	openRows map[string]*history.Bound // see OpenRows
 
 	rebuildSettings
 	doubted       []consent.Doubt

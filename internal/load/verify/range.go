@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
@@ -26,6 +27,7 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 	}
 	earliest := result.Earliest.Field + " " + result.Earliest.Value
 	hasOlder, hasLater := extraRowsAround(o.Tables, result.Earliest)
+	o.hasOlderRows, o.afterFirst = hasOlder, result.Next.Value
 	hasLater = hasLater && v.beginsBefore(o, result.Earliest) // otherwise --since says that the later rows have their input
 	if result.SkipsEarliest {
 		advice := "--since " + result.Next.Value + " leaves them out"
@@ -42,6 +44,71 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 	case hasOlder:
 		o.reliableFrom = result.Next.Value
 		o.Notes = append(o.Notes, fmt.Sprintf("it has rows from before %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone%s", earliest, v.wholeAdvice(o)))
+	}
+}
+
+// shareDoubtOfBeginning protects the other tables of a source if one has rows from before its history, as after a state was lost. Their first month,
+// or their totals, may then have input that is gone, although none of their rows is older.
+func (v *verification) shareDoubtOfBeginning() {
+	for _, o := range v.report.Outputs {
+		i := slices.IndexFunc(v.report.Outputs, func(other *Output) bool { return other.hasOlderRows && v.shareSource(o, other) })
+		if i < 0 || o.hasOlderRows || o.hasGaps || !o.Differs() {
+			continue
+		}
+		cause := v.report.Outputs[i].Name + " has rows from before the history, so input of this table may be gone too"
+		if o.afterFirst == "" {
+			o.mayLoseRows = true
+			o.Notes = append(o.Notes, "no repair is offered: "+cause+v.wholeAdvice(o))
+		} else if o.repairFrom(o.afterFirst) {
+			o.Notes = append(o.Notes, "the repair leaves its first rows alone: "+cause+v.wholeAdvice(o))
+		}
+	}
+}
+
+func (v *verification) shareSource(a, b *Output) bool {
+	return slices.ContainsFunc(v.version.Components, func(c plan.Component) bool {
+		return c.Kind == gstorm.SpoutKind && v.leadsTo(c.ID, a.id) && v.leadsTo(c.ID, b.id)
+	})
+}
+
+// noteLaterKeys says of a table whose first compared rows differ that their input may be older than their time, and gone. That of a window is not.
+func (v *verification) noteLaterKeys(o *Output, result history.Result) {
+	exit := v.exitWithRange(o)
+	if !o.hasGaps || !o.Differs() || exit == nil || result.From == nil || v.plan.IsOfWindows(o.id) {
+		return
+	}
+	from, _ := timerange.TimeOf(result.From.Value) // it is a time
+	next := exit.Range.After(from)
+	first, _ := timerange.TimeOf(v.spanOfDifferences(o).Lowest)
+	if end, _ := timerange.TimeOf(next.Value); first < max(end, from+dayMillis) {
+		o.caveats = append(o.caveats, fmt.Sprintf("the first rows of the range differ. If %s can be later than the time at which its input came, as a due date or a booking is, "+
+			"they may be right, and have input that is gone. Do not repair them then: restore that input, or verify with a later --since", next.Field))
+	}
+}
+
+const dayMillis = 24 * 60 * 60 * 1000
+
+// exitWithRange returns the exit of an output; nil: its rows have no time.
+func (v *verification) exitWithRange(o *Output) *plan.Exit {
+	exits := v.plan.Rebuild().Exits
+	if i := slices.IndexFunc(exits, func(e plan.Exit) bool { return e.To == o.id && e.Range != nil }); i >= 0 {
+		return &exits[i]
+	}
+	return nil
+}
+
+// isFrom returns a function that reports whether the text of a column is a time from a bound on; nil for nil.
+func isFrom(bound *history.Bound) func(column, text string) bool {
+	if bound == nil {
+		return nil
+	}
+	from, _ := timerange.TimeOf(bound.Value) // it is a time
+	return func(column, text string) bool {
+		if column != bound.Field {
+			return false
+		}
+		at, isTime := timerange.TimeOf(text)
+		return isTime && at >= from
 	}
 }
 

@@ -120,12 +120,11 @@ func (v *verification) differsOnlyEarlier(output *Output) bool {
 
 // spanOfDifferences returns the times of the first and the last row of an output that differs; zero: its rows have no time.
 func (v *verification) spanOfDifferences(output *Output) rowdiff.Span {
-	exits := v.plan.Rebuild().Exits
-	i := slices.IndexFunc(exits, func(e plan.Exit) bool { return e.To == output.id && e.Range != nil })
-	if i < 0 || len(output.Tables) != 1 { // only a copy has several
+	exit := v.exitWithRange(output)
+	if exit == nil || len(output.Tables) != 1 { // only a copy has several
 		return rowdiff.Span{}
 	}
-	return output.Tables[0].Spans[exits[i].Range.Field]
+	return output.Tables[0].Spans[exit.Range.Field]
 }
 
 // repairFrom raises reliableFrom to a time, and reports whether that was later.

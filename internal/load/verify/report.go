@@ -47,11 +47,13 @@ type Output struct {
 	caveats      []string // the notes if it differs
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool
+	afterFirst   string // the first time after the earliest result; "": its rows have no time
 	reliableFrom string // the first time after the earliest result, if the table has older rows
 
 	isRestored        bool // its target lacks batches that the checkpoint knows as written
 	hasEarlierLookups bool // see evolve.EarlierLookups
 	hasOpenWindows    bool // a bolt before it has results that wait for the watermark
+	hasOlderRows      bool // its table has extra rows from before the history
 	lacksTable        bool // its target is gone
 	hasGaps           bool // a part of the history is gone, if only before the range
 	lacksInput        bool // a part of the history that it needs is gone
@@ -136,6 +138,10 @@ func (o *Output) describe(t rowdiff.Table) (lines []string) {
 		head += fmt.Sprintf("; not counting %d that the job has written meanwhile, which could not be compared", t.Changed)
 	}
 	lines = []string{head}
+	if t.Open > 0 {
+		lines = append(lines, fmt.Sprintf("  note: the end of an earlier run has written %s of windows that are still open. A rebuild with --catch-up removes them until these close",
+			stats.Quantity(int(t.Open), "row")))
+	}
 	for _, e := range t.Examples {
 		line := fmt.Sprintf("  %-9s  %s", e.Kind, describeValues(e.Key))
 		switch {

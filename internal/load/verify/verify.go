@@ -113,6 +113,7 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 		}
 		if err == nil {
 			v.noteTotalsOfCode()
+			v.shareDoubtOfBeginning()
 			v.noteRestoredNeighbours()
 			v.report.IsRunning = disk.IsInUse(dir)
 			v.planRepair()
@@ -250,6 +251,7 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	if result.From != nil {
 		output.From = result.From.Field + " " + result.From.Value
 	}
+	result.IsOpen = isFrom(v.plan.OpenRows(id))
 	var err error
 	if view, isView := result.Sink.(history.View); isView {
 		err = v.compareView(ctx, output, view, result)
@@ -272,6 +274,7 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	if err == nil {
 		v.noteBeginning(output, result)
 		v.noteOwnPeriod(output, result)
+		v.noteLaterKeys(output, result)
 	}
 	if output.hasOpenWindows = v.hasOpenWindows(id); output.hasOpenWindows && err == nil {
 		note := "windows that are still open, and rows that wait for the watermark, are not compared"

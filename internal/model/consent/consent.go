@@ -12,14 +12,15 @@ type Reason string
 
 // The reasons for which a plan is refused.
 const (
-	Gaps      Reason = "gaps"      // a part of the history is gone
-	Totals    Reason = "totals"    // and all-time totals will lack that part
-	Lookups   Reason = "lookups"   // a table that is looked up has only its current rows
-	Clock     Reason = "clock"     // a step goes by the processing time
-	Snapshot  Reason = "snapshot"  // a database has its current rows, and not their changes
-	Source    Reason = "source"    // a spout reads something else than it did
-	Cut       Reason = "cut"       // a sink that is continued can miss or repeat results
-	Unwritten Reason = "unwritten" // a sink lacks results that it will not get
+	Gaps        Reason = "gaps"        // a part of the history is gone
+	Totals      Reason = "totals"      // and all-time totals will lack that part
+	Corrections Reason = "corrections" // or later changes will not find the rows of that part
+	Lookups     Reason = "lookups"     // a table that is looked up has only its current rows
+	Clock       Reason = "clock"       // a step goes by the processing time
+	Snapshot    Reason = "snapshot"    // a database has its current rows, and not their changes
+	Source      Reason = "source"      // a spout reads something else than it did
+	Cut         Reason = "cut"         // a sink that is continued can miss or repeat results
+	Unwritten   Reason = "unwritten"   // a sink lacks results that it will not get
 )
 
 // The choices, without which a plan does what is safe.
@@ -29,7 +30,9 @@ const (
 )
 
 // All returns the reasons for refusals.
-func All() Set { return Set{Gaps, Totals, Lookups, Clock, Snapshot, Source, Cut, Unwritten} }
+func All() Set {
+	return Set{Gaps, Totals, Corrections, Lookups, Clock, Snapshot, Source, Cut, Unwritten}
+}
 
 // Flag returns the flag that accepts the reason.
 func (r Reason) Flag() string { return "--accept " + string(r) }

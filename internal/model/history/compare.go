@@ -18,6 +18,8 @@ type Result struct {
 	Rows iter.Seq2[*gstorm.Tuple, error]
 	// From is the first value of the rows that are compared; nil: all are.
 	From *Bound
+	// IsOpen is for rowdiff.Set.IsOpen.
+	IsOpen func(column, text string) bool
 	// Earliest is the lowest value of the time in Rows, and Next the first one after it; nil: the rows have no time, or there are none.
 	Earliest, Next *Bound
 	// SkipsEarliest says that From is later than the user has asked, because the rows of Earliest may be incomplete.

@@ -42,10 +42,8 @@ type Extent struct {
 	HasExpired bool
 	// Removed has a clause for each file that a spout would not read after a reset, not even in an edited version.
 	Removed []string
-	// HasRenamed says that one of these is there under another name, so GoneUntil does not cover it.
-	HasRenamed bool
-	// RemovedEnds is a Range.Cut with the first and the last of these files, by which a later survey tells whether they are back; nil: it can't.
-	RemovedEnds map[string]json.RawMessage
+	// Lost describes these files, and Expired those among them that are no holes; nil: there are none.
+	Lost, Expired *LostFiles
 	// Snapshot says that the source has the current rows of a table in place of its changes.
 	Snapshot bool
 	// HasRead reports whether a spout with some offsets has emitted all changes before the survey; nil: the source has no such changes.

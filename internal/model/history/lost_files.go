@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 )
@@ -11,19 +12,19 @@ type LostFiles struct {
 	Until   int64 `json:"until,omitempty"`   // see Extent.GoneUntil
 	IsDated bool  `json:"dated,omitempty"`   // Until covers all of them
 	Written int64 `json:"written,omitempty"` // see Extent.GoneWritten
-	// Ends has Extent.RemovedEnds of all resets; nil: nothing tells whether the files are back.
-	Ends map[string]json.RawMessage `json:"ends,omitempty"`
+	// Sample is a Range.Cut with the files, or with some at even distances if there are many. A survey of it tells whether they are back; nil: nothing does.
+	Sample map[string]json.RawMessage `json:"sample,omitempty"`
 }
 
-// With returns the files of both. l may be nil.
+// With returns the files of both. Either may be nil.
 func (l *LostFiles) With(more *LostFiles) *LostFiles {
-	if l == nil {
-		return more
+	if l == nil || more == nil {
+		return cmp.Or(l, more)
 	}
 	both := &LostFiles{Until: max(l.Until, more.Until), IsDated: l.IsDated && more.IsDated, Written: max(l.Written, more.Written)}
-	if l.Ends != nil && more.Ends != nil {
-		both.Ends = maps.Clone(l.Ends)
-		maps.Copy(both.Ends, more.Ends)
+	if l.Sample != nil && more.Sample != nil {
+		both.Sample = maps.Clone(l.Sample)
+		maps.Copy(both.Sample, more.Sample)
 	}
 	return both
 }

@@ -67,7 +67,9 @@ type Table struct {
 	Extra     int64 `json:"extra"`
 	Different int64 `json:"different"`
 	// Changed is how many others differ, but were written during the comparison, and are not known to have been right before.
-	Changed  int64     `json:"changed"`
+	Changed int64 `json:"changed"`
+	// Open is how many rows it has of windows that are still open. The end of an earlier run has written them, and they are not compared.
+	Open     int64     `json:"open,omitempty"`
 	Examples []Example `json:"examples,omitempty"`
 	// Spans has for each column the span of its texts among the rows that differ, and ExtraSpans among the extra ones.
 	Spans, ExtraSpans map[string]Span `json:"-"`
@@ -83,7 +85,10 @@ func (t *Table) Differs() bool { return t.Missing+t.Extra+t.Different > 0 }
 type Set struct {
 	// Rows is Table.Rows.
 	Rows int64
+	// IsOpen reports whether an extra row with some text in a column counts for Table.Open; nil: none does.
+	IsOpen func(column, text string) bool
 
+	open     int64
 	name     string
 	columns  []Column
 	seed     maphash.Seed
@@ -115,6 +120,10 @@ func NewSet(name string, columns []Column) *Set {
 // Add takes the row that the table should have under a key, and the one that it has. Either may be nil. It keeps their texts.
 func (s *Set) Add(want, has Row) {
 	row, example := want, Example{Kind: Different}
+	if want == nil && s.hasOpenWindow(has) {
+		s.open++
+		return
+	}
 	if want == nil {
 		row, example.Kind = has, Extra
 		s.widen(s.extraSpans, has)
@@ -142,6 +151,15 @@ func (s *Set) Add(want, has Row) {
 	example.Want, example.Has = s.named(want, isShown), s.named(has, isShown)
 	s.shown[example.Kind]++
 	s.examples[id] = example
+}
+
+func (s *Set) hasOpenWindow(row Row) bool {
+	for i, text := range row {
+		if s.IsOpen != nil && text != nil && s.IsOpen(s.columns[i].Name, *text) {
+			return true
+		}
+	}
+	return false
 }
 
 // widen adds the texts of a row, which may be nil, to some spans.
@@ -212,7 +230,7 @@ func (s *Set) Exclude(row Row) {
 
 // Table returns the result.
 func (s *Set) Table() Table {
-	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, Spans: s.spans, ExtraSpans: s.extraSpans}
+	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, Open: s.open, Spans: s.spans, ExtraSpans: s.extraSpans}
 	for _, n := range s.found {
 		t.Missing, t.Extra, t.Different = t.Missing+int64(n.missing), t.Extra+int64(n.extra), t.Different+int64(n.different)
 	}

@@ -176,6 +176,22 @@ func (c Column) After(at int64) *history.Bound {
 	return c.Bound(next.UnixMilli())
 }
 
+// FirstOpen returns the lowest value of the column whose window has not ended at a watermark.
+func (c Column) FirstOpen(window Period, watermark int64) *history.Bound {
+	if c.IsEnd {
+		return c.Bound(watermark + 1)
+	}
+	zone, err := time.LoadLocation(c.Zone)
+	if err != nil { // validation reports it
+		zone = time.UTC
+	}
+	start := window.begin(time.UnixMilli(watermark).In(zone))
+	if c.IsDate {
+		return &history.Bound{Field: c.Field, Value: start.Format(time.DateOnly)}
+	}
+	return c.Bound(start.UnixMilli())
+}
+
 // location returns the zone in which the periods of the column begin.
 func (c Column) location() *time.Location {
 	zone, err := time.LoadLocation(c.Zone)

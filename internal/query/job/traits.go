@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -37,6 +38,10 @@ type Traits struct {
 	// AllTimeStep describes a step whose result for a key depends on rows of any age, although a later key may have a time, as that of a customer's
 	// first order does; "": there is none.
 	AllTimeStep string
+	// RowKeeper describes a step that keeps rows of any age for later ones to meet or replace: a join without bounds, or the latest row of each key; "": there is none.
+	RowKeeper string
+	// Window is the period of its last windows, also if that is a day or less.
+	Window timerange.Period
 	// Period is the longest time that a row of its windows or groups is known to cover.
 	Period timerange.Period
 	// Volatile has a clause for each reason why the same input can give another result at another time.
@@ -174,13 +179,19 @@ func (t *Traits) add(n *operator.Node) {
 		}
 	case *operator.Top:
 		t.Windows, t.Aggregates, ttl = t.Windows || step.Windowed, t.Aggregates || !step.Windowed, step.TTL
-		if keepsLatest := step.Limit == 1 && len(step.Order) > 0 && step.Order[0].Descending; !step.Windowed && !step.KeyHasTime && !keepsLatest {
+		keepsLatest := step.Limit == 1 && len(step.Order) > 0 && step.Order[0].Descending
+		if isAllTime := !step.Windowed && !step.KeyHasTime; isAllTime && keepsLatest {
+			t.RowKeeper = "the latest row of each key"
+		} else if isAllTime {
 			t.AllTimeStep = n.About
 		}
 	case *operator.Over:
 		t.Accumulates = true
 	case *operator.Join:
 		t.Delays, ttl = t.Delays || step.Bounds != nil && step.Outer != [2]bool{}, step.TTL
+		if step.Bounds == nil && step.TTL == nil {
+			t.RowKeeper = "a join"
+		}
 	case *operator.Analytic:
 		t.Accumulates, ttl = true, step.TTL
 	case *operator.Sorter:
@@ -198,7 +209,8 @@ func (t *Traits) add(n *operator.Node) {
 		}
 	}
 	if w := operator.WindowsBefore(n); w != nil {
-		t.Period = t.Period.Longer(timerange.Period{Length: micros(w.Size), Step: micros(w.Step), Offset: micros(w.Offset)})
+		own := timerange.Period{Length: micros(w.Size), Step: micros(w.Step), Offset: micros(w.Offset)}
+		t.Window, t.Period = cmp.Or(t.Window, own), t.Period.Longer(own)
 	}
 	if ttl != nil {
 		t.doubt(consent.Clock, "has a time to live, so expired keys come back")
