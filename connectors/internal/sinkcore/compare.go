@@ -64,7 +64,7 @@ func (s *databaseSink) Compare(ctx context.Context, r history.Result, sources []
 		return nil, err
 	}
 	for _, t := range c.tables {
-		if err := t.compare(ctx, r.From, r.IsOpen); err != nil {
+		if err := t.compare(ctx, r.From, r.Scope); err != nil {
 			return nil, fmt.Errorf("table %s: %w", t.table.ID, err)
 		}
 	}
@@ -234,12 +234,12 @@ func (t *comparison) add(ctx context.Context, change *Change, types gstorm.Types
 }
 
 // compare finds the differences between the set and the table.
-func (t *comparison) compare(ctx context.Context, from *history.Bound, isOpen func(column, text string) bool) (err error) {
+func (t *comparison) compare(ctx context.Context, from *history.Bound, scope rowdiff.Scope) (err error) {
 	if err := t.rows.flush(ctx); err != nil {
 		return err
 	}
 	t.found = rowdiff.NewSet(t.table.ID, t.columns)
-	t.found.Rows, t.found.IsOpen = t.rows.count, isOpen
+	t.found.Rows, t.found.Scope = t.rows.count, scope
 	for _, row := range t.rows.refused {
 		t.found.Add(textsOf(row), nil)
 	}

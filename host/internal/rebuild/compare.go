@@ -20,6 +20,7 @@ func (g *gate) compare(ctx context.Context) {
 		return
 	}
 	result := history.Result{Sink: g.instance, Task: g.sinkTask(), Rows: g.tuplesOf(g.comparedRecords), Stored: g.stale.get, Others: g.others, SkipsEarliest: g.skipsEarliest()}
+	result.HasEarlierRows = g.keepsEarlier()
 	if from := g.writesFrom(); from != timerange.Beginning {
 		result.From = g.exit.Range.Bound(from)
 		if begun := g.spacing.Begun(from); begun < from {
@@ -47,7 +48,7 @@ func (g *gate) keepCompared(key []byte, t *gstorm.Tuple, l *acker.Lineage) (err 
 // comparedRecords yields the result in the order of its keys, in which a database looks them up faster.
 func (g *gate) comparedRecords(yield func([]byte) bool) {
 	for _, record := range g.compared.All {
-		if isRow := len(record) > 0 && !g.isSkipped(record); isRow && !yield(record) {
+		if isRow := len(record) > 0 && (g.keepsEarlier() || !g.isSkipped(record)); isRow && !yield(record) {
 			return
 		}
 	}

@@ -47,6 +47,7 @@ type gate struct {
 	record   []byte
 
 	rows     *store   // the last record of each key
+	earlier  *store   // the same for results before the range, if their rows may be in it; see keepsEarlier
 	stale    *store   // the keys of a view's former rows
 	obsolete []string // those that the next checkpoint deletes from the view
 
@@ -66,8 +67,8 @@ type gate struct {
 }
 
 func newGate(exit plan.Exit, sink *plan.Component) *gate {
-	g := &gate{exit: exit, sink: sink, key: keys.Reader{Fields: exit.Key}, rows: newStore("row"), stale: newStore("stale"), earliest: timerange.None, isEarliestStored: true}
-	g.stores = []*store{g.rows, g.stale}
+	g := &gate{exit: exit, sink: sink, key: keys.Reader{Fields: exit.Key}, rows: newStore("row"), earlier: newStore("earlier"), stale: newStore("stale"), earliest: timerange.None, isEarliestStored: true}
+	g.stores = []*store{g.rows, g.earlier, g.stale}
 	return g
 }
 
@@ -77,25 +78,33 @@ func (g *gate) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
 	if g.open.Load() || !g.exit.Upserts && !compares {
 		return replaying, nil
 	}
-	if replaying && !g.noteTime(t) {
+	isEarlier := replaying && !g.noteTime(t)
+	if isEarlier && !g.keepsEarlier() {
 		return true, nil
 	}
 	key, err := g.keyOf(*t)
 	if err != nil {
-		return false, nil //nolint:nilerr // the sink makes a dead letter of it
+		return isEarlier, nil //nolint:nilerr // the sink makes a dead letter of it
 	}
 	if compares {
 		return true, g.keepCompared(key, t, l)
 	}
+	kept, other := g.rows, g.earlier
+	if isEarlier {
+		kept, other = other, kept
+	}
+	if g.keepsEarlier() {
+		other.remove(string(key))
+	}
 	awaitsPrune := g.pruner != nil && !g.pruned
 	if isDeletedLater := awaitsPrune || g.exit.View && replaying; isDeletedLater && g.deletes(*t) {
-		g.rows.remove(string(key))
+		kept.remove(string(key))
 		return true, nil
 	}
 	if g.record, err = appendRecord(g.record[:0], t, l); err != nil {
 		return false, err
 	}
-	g.rows.put(key, g.record)
+	kept.put(key, g.record)
 	return true, nil
 }
 
@@ -169,7 +178,13 @@ func (g *gate) prune(ctx context.Context) (deleted int64, err error) {
 		bound = g.exit.Range.Bound(from)
 	}
 	records := func(yield func([]byte) bool) {
-		g.rows.all(func(_ string, record []byte) bool { return yield(record) })
+		goesOn := true
+		for _, s := range []*store{g.rows, g.earlier} {
+			s.all(func(_ string, record []byte) bool {
+				goesOn = goesOn && yield(record)
+				return goesOn
+			})
+		}
 	}
 	return g.pruner.Prune(ctx, g.sinkTask(), g.tuplesOf(records), bound)
 }
@@ -233,7 +248,9 @@ func (g *gate) release() (more bool, err error) {
 	if !g.releasing {
 		g.warnOfEarliest()
 	}
-	g.releasing = true
+	if g.releasing = true; g.earlier.take(portion, func(string, []byte) {}) {
+		return true, nil
+	}
 	more = g.rows.take(portion, func(_ string, record []byte) {
 		if g.isSkipped(record) {
 			return
@@ -268,6 +285,7 @@ func (g *gate) SaveState(put func(key string, value json.RawMessage)) error {
 		put(earliestKey, strconv.AppendInt(nil, g.earliest, 10))
 	}
 	g.rows.save(put)
+	g.earlier.save(put)
 	g.stale.save(put)
 	if g.releasing && !g.stored {
 		g.stored = true
@@ -286,9 +304,10 @@ func (g *gate) RestoreState(key string, value json.RawMessage) error {
 		return json.Unmarshal(value, &g.earliest)
 	}
 	_, rowErr := g.rows.restore(key, value)
+	_, earlierErr := g.earlier.restore(key, value)
 	stale, staleErr := g.stale.restore(key, value)
 	if stale != "" && g.compared != nil {
 		g.compared.Put([]byte(stale), nil)
 	}
-	return errors.Join(rowErr, staleErr)
+	return errors.Join(rowErr, earlierErr, staleErr)
 }

@@ -39,6 +39,14 @@ func (g *gate) noteTime(t *gstorm.Tuple) bool {
 	return at >= g.exit.Range.From
 }
 
+// keepsEarlier reports whether results before the range matter. If the key lacks the time, the target may have such a row with a time of the
+// range, as before the fix of a time zone. That row differs, and is not obsolete.
+func (g *gate) keepsEarlier() bool {
+	r := g.exit.Range
+	hasRowsOfDatabase := g.exit.Upserts && !g.exit.View && (g.pruner != nil || g.compared != nil)
+	return r != nil && hasRowsOfDatabase && !slices.Contains(g.exit.Key, r.Field)
+}
+
 // writesFrom returns the time of the first rows that the sink gets. It is final after the replay.
 func (g *gate) writesFrom() int64 {
 	if g.exit.Range == nil {

@@ -295,6 +295,12 @@ func (r *rebuilding) begin() {
 		r.checkLetters(id)
 		r.addWatermark(id)
 	}
+	r.repairs = map[string]string{}
+	for i := range r.version.Components {
+		if c := &r.version.Components[i]; c.Kind == gstorm.SpoutKind {
+			r.repairs[c.ID] = r.version.RepairFlags(c)
+		}
+	}
 	r.warnOfSiblings()
 	r.warnOfSharedCode()
 }

@@ -89,6 +89,7 @@ type result struct {
 	isTotal       bool              // each of its rows can depend on input of any age
 	hasState      bool              // a row is computed from several events
 	isOfWindows   bool              // see Plan.IsOfWindows
+	reach         time.Duration     // see job.Traits.Reach
 	hasOwnPeriod  bool              // the user's code computes its time, so a row may cover more than a day
 	totalsCalls   bool              // see Plan.TotalsCalls
 	allTimeStep   string            // see job.Traits.AllTimeStep
@@ -98,14 +99,19 @@ type result struct {
 // noteResult adds the result of an exit to the plan, and gives the exit the range of --since.
 func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	aggregates, accumulates, allTimeStep := false, false, ""
+	var reach time.Duration
 	for _, id := range r.upstream(exit.From) {
 		n, traits := r.part(id), r.traitsOf(id)
 		counts := n.Kind == "count" || n.Class == "persistent_aggregate"
 		aggregates = aggregates || counts || traits.Aggregates
 		accumulates = accumulates || traits.Accumulates || len(n.States) > 0 && !counts
-		allTimeStep = cmp.Or(allTimeStep, traits.AllTimeStep)
+		allTimeStep, reach = cmp.Or(allTimeStep, traits.AllTimeStep), reach+traits.Reach
+		if n.Kind == "join" {
+			within, _, _ := gstorm.Config(n.of.Implementation.Options).Seconds("within") // it was validated
+			reach += within
+		}
 	}
-	found, to := result{output: exit.To, allTimeStep: allTimeStep, hasState: aggregates || accumulates || r.afterWindows(exit.From)}, r.part(exit.To)
+	found, to := result{output: exit.To, allTimeStep: allTimeStep, reach: reach, hasState: aggregates || accumulates || r.afterWindows(exit.From)}, r.part(exit.To)
 	if exit.Upserts && to.Kind != codeKind {
 		found.time = r.timeOf(*exit, !found.hasState)
 	}

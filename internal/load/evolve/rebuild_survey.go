@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/timerange"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
@@ -94,7 +96,7 @@ func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
 	if lost == nil {
 		return
 	}
-	missing.noteHole(spout, extent)
+	missing.noteHole(p.repairs[spout], extent)
 	missing.noteLost(spout, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(clauses)), lost)
 	missing.present = max(missing.present, extent.Latest)
 	if p.accepted.Has(consent.Deletes) { // the files should never have counted, except for expired ones before a range
@@ -141,7 +143,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
-			missing.noteHole(spout, extent)
+			missing.noteHole(p.repairs[spout], extent)
 			missing.written = max(missing.written, extent.GoneWritten)
 		}
 		missing.present = max(missing.present, extent.Latest)
@@ -156,6 +158,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		missing.present = min(cmp.Or(missing.present, p.written), p.written)
 	}
 	if missing.clauses != nil {
+		missing.extendFor(p.results)
 		p.guardAgainst(missing)
 		p.doubtTotals()
 		p.doubtCorrections(missing.spouts)
@@ -202,24 +205,43 @@ type gaps struct {
 	written   int64 // see history.Extent.GoneWritten
 	present   int64 // the time that the input has reached, or else that of the checkpoint
 
+	reach time.Duration // that the times above include; see extendFor
+
 	hole        string // advice about history.Extent.Hole; "": there is none
 	alsoExpired bool   // the oldest files are gone too, and should keep their rows
 	holeWritten int64  // history.Extent.HoleWritten, if until does not cover that part
 }
 
 // noteHole notes the part of a spout's history that retention can't explain. It may be inside a range, whatever --since says.
-func (g *gaps) noteHole(spout string, extent history.Extent) {
+// repair is plan.Plan.RepairFlags of the spout.
+func (g *gaps) noteHole(repair string, extent history.Extent) {
 	if extent.Hole == "" {
 		return
 	}
-	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, add %s,%s %s",
-		extent.Hole, consent.Gaps.Flag(), consent.Deletes, flag(Reset, spout))
+	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, run the job with %s,%s %s",
+		extent.Hole, consent.Gaps.Flag(), consent.Deletes, repair)
 	if extent.HasExpired {
 		g.hole += " and a --since after the files that have expired"
 		g.alsoExpired = true
 	}
 	if extent.GoneUntil == 0 {
 		g.holeWritten = max(g.holeWritten, extent.HoleWritten)
+	}
+}
+
+// extendFor makes the gaps end later by the longest reach of some results: a row that a join has matched with one that is gone lacks input too.
+func (g *gaps) extendFor(results []result) {
+	for _, r := range results {
+		g.reach = max(g.reach, r.reach)
+	}
+	if g.reach == 0 {
+		return
+	}
+	g.clauses = append(g.clauses, fmt.Sprintf("a join matches those rows with others that are up to %s later", stats.Quantity(int(math.Ceil(g.reach.Hours()/24)), "day")))
+	for _, end := range []*int64{&g.until, &g.written, &g.holeWritten} {
+		if *end > 0 {
+			*end += g.reach.Milliseconds()
+		}
 	}
 }
 
@@ -279,7 +301,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	case precedesWrite && canLimit:
 		p.safeSince = p.firstSince(missing.written + timerange.MostEast.Milliseconds())
 		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
-			time.UnixMilli(missing.written).UTC().Format(time.RFC3339), p.safeSince)
+			time.UnixMilli(missing.written).Add(-missing.reach).UTC().Format(time.RFC3339), p.safeSince)
 	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
 	case canLimit && missing.until > 0 && p.lacksOpenRows(missing.until, missing):
 		advice = ". No --since avoids that, because rows that are still open have lost input: restore it, or leave their table out of the rebuild"
@@ -371,7 +393,7 @@ func (p *Plan) doubtTotals() {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can. "+
 				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.siblingAdvice()})
 		} else if r.allTimeStep != "" {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new. "+
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new, or lacks its partners. "+
 				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})
 		}
 	}
@@ -385,7 +407,8 @@ func (p *Plan) doubtCorrections(spouts []string) {
 	for _, r := range p.results {
 		if i := slices.IndexFunc(spouts, func(spout string) bool { return r.keepers[spout] != "" }); i >= 0 {
 			p.doubt(consent.Doubt{Reason: consent.Corrections, Text: fmt.Sprintf("%s follows %s, which has stored the rows of %s that are gone, and forgets them in a rebuild. "+
-				"A later change that concerns such a row, as a new price or a correction does, would then miss its result or count it twice. Restore that input first if such changes can come",
+				"A row that refers to one of them would then lack its partner, and a later change that concerns one, as a new price or a correction does, would miss its result or count it twice. "+
+				"Restore that input first if such rows or changes can come",
 				plan.ShortName(r.output), r.keepers[spouts[i]], spouts[i])})
 		}
 	}
@@ -554,6 +577,7 @@ type rebuildPlan struct {
 	resetFiles map[string]*resetFiles // see noteResetFiles
 
 	written  int64                     // see Inventory.written
+	repairs  map[string]string         // plan.Plan.RepairFlags of each spout
 	openRows map[string]*history.Bound // see OpenRows
 
 	rebuildSettings

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/rowdiff"
 	"github.com/gstorm/gstorm/internal/model/timerange"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // This file says which rows of a table were left out of its comparison or repair, because of their times.
@@ -52,14 +54,17 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 func (v *verification) shareDoubtOfBeginning() {
 	for _, o := range v.report.Outputs {
 		i := slices.IndexFunc(v.report.Outputs, func(other *Output) bool { return other.hasOlderRows && v.shareSource(o, other) })
-		if i < 0 || o.hasOlderRows || o.hasGaps || !o.Differs() {
+		if i < 0 || o.hasOlderRows || o.hasGaps || o.Tables == nil {
 			continue
 		}
 		cause := v.report.Outputs[i].Name + " has rows from before the history, so input of this table may be gone too"
-		if o.afterFirst == "" {
+		switch {
+		case !o.Differs():
+			o.Skipped = cmp.Or(o.Skipped, "what earlier input has added to it: "+cause+v.wholeAdvice(o))
+		case o.afterFirst == "":
 			o.mayLoseRows = true
 			o.Notes = append(o.Notes, "no repair is offered: "+cause+v.wholeAdvice(o))
-		} else if o.repairFrom(o.afterFirst) {
+		case o.repairFrom(o.afterFirst):
 			o.Notes = append(o.Notes, "the repair leaves its first rows alone: "+cause+v.wholeAdvice(o))
 		}
 	}
@@ -71,22 +76,13 @@ func (v *verification) shareSource(a, b *Output) bool {
 	})
 }
 
-// noteLaterKeys says of a table whose first compared rows differ that their input may be older than their time, and gone. That of a window is not.
+// noteLaterKeys says of a table that differs that its rows may have input from before their times, which is gone. Those of windows have none.
 func (v *verification) noteLaterKeys(o *Output, result history.Result) {
-	exit := v.exitWithRange(o)
-	if !o.hasGaps || !o.Differs() || exit == nil || result.From == nil || v.plan.IsOfWindows(o.id) {
-		return
-	}
-	from, _ := timerange.TimeOf(result.From.Value) // it is a time
-	next := exit.Range.After(from)
-	first, _ := timerange.TimeOf(v.spanOfDifferences(o).Lowest)
-	if end, _ := timerange.TimeOf(next.Value); first < max(end, from+dayMillis) {
-		o.caveats = append(o.caveats, fmt.Sprintf("the first rows of the range differ. If %s can be later than the time at which its input came, as a due date or a booking is, "+
-			"they may be right, and have input that is gone. Do not repair them then: restore that input, or verify with a later --since", next.Field))
+	if o.hasGaps && o.Differs() && result.From != nil && !v.plan.IsOfWindows(o.id) {
+		o.caveats = append(o.caveats, fmt.Sprintf("earlier input is gone. If %s can be later than the input of its row, as a due date, a booking or the end of a billing cycle is, "+
+			"rows that stem from that input are right as they are, and the repair would spoil them. Restore the input then, or verify with a --since after those rows", result.From.Field))
 	}
 }
-
-const dayMillis = 24 * 60 * 60 * 1000
 
 // exitWithRange returns the exit of an output; nil: its rows have no time.
 func (v *verification) exitWithRange(o *Output) *plan.Exit {
@@ -97,19 +93,49 @@ func (v *verification) exitWithRange(o *Output) *plan.Exit {
 	return nil
 }
 
-// isFrom returns a function that reports whether the text of a column is a time from a bound on; nil for nil.
-func isFrom(bound *history.Bound) func(column, text string) bool {
-	if bound == nil {
-		return nil
+// limit sets the scope of a result. It returns the number of rows before the range that the result yields, which is final once these were read.
+func (v *verification) limit(o *Output, result *history.Result) (earlierRows *int64) {
+	earlierRows = new(int64)
+	if open := v.plan.OpenRows(o.id); open != nil {
+		from, _ := timerange.TimeOf(open.Value) // it is a time
+		result.Scope.Column, result.Scope.IsOpen = open.Field, func(text string) bool { return isFrom(from, text) }
 	}
-	from, _ := timerange.TimeOf(bound.Value) // it is a time
-	return func(column, text string) bool {
-		if column != bound.Field {
-			return false
+	if !result.HasEarlierRows || result.From == nil {
+		return earlierRows
+	}
+	field, rows := result.From.Field, result.Rows
+	from, _ := timerange.TimeOf(result.From.Value) // it is a time
+	result.Scope.Column, result.Scope.IsEarlier = field, func(text string) bool { return !isFrom(from, text) }
+	result.Rows = func(yield func(*gstorm.Tuple, error) bool) {
+		for t, err := range rows {
+			if err == nil {
+				if value, _ := t.Value(field); !isFrom(from, packed.Portable(value)) { // without the field it has no time
+					*earlierRows++
+				}
+			}
+			if !yield(t, err) {
+				return
+			}
 		}
-		at, isTime := timerange.TimeOf(text)
-		return isTime && at >= from
 	}
+	return earlierRows
+}
+
+// isFrom reports whether a value is a time that is not before another one.
+func isFrom(from int64, value any) bool {
+	at, isTime := timerange.TimeOf(value)
+	return isTime && at >= from
+}
+
+// includeMovedRows has the repair of an output begin before --since if a row of the range belongs there.
+func (v *verification) includeMovedRows(o *Output) {
+	exit, first := v.exitWithRange(o), v.spanOfDifferences(o).Lowest
+	given, _ := v.version.Config[gstorm.RebuildSince].(string)
+	if _, isTime := timerange.TimeOf(first); given == "" || !isTime || isFrom(exit.Range.From, first) {
+		return
+	}
+	o.earlierSince = dayBefore(first)
+	o.Notes = append(o.Notes, fmt.Sprintf("a row has moved across --since, so the repair begins at %s. Verify from then on to see what else it changes", o.earlierSince))
 }
 
 // wholeAdvice returns the sentence for an output with old extra rows, if its sources know of no gap; otherwise "".
@@ -149,6 +175,9 @@ func (v *verification) noteOwnPeriod(o *Output, result history.Result) {
 	if begun := result.PeriodBegun; begun != nil && o.Skipped == "" && v.plan.HasOwnPeriod(o.id) {
 		o.Skipped = fmt.Sprintf("its rows with %[1]s %[2]s. Your code computes %[1]s, and its values are those of weeks or months, so these rows overlap the range: write --since %[2]s",
 			begun.Field, begun.Value)
+		if o.hasGaps {
+			o.Skipped += " if all their input is there, and otherwise the first day of the next week or month"
+		}
 	} else if doubt := v.plan.UnknownPeriod(o.id); doubt != "" {
 		o.Notes = append(o.Notes, doubt)
 	}

@@ -56,6 +56,7 @@ func (v *verification) planRepair() {
 			v.addRepair("--reset-state", from.ID)
 			output.Notes = append(output.Notes, "the repair writes all rows again, and deletes no extra row")
 		default:
+			v.includeMovedRows(output)
 			v.keepGonePart(output)
 			if v.keepLastRange(output); v.differsOnlyEarlier(output) {
 				output.Notes = append(output.Notes, "no repair is offered, because all its differences are before "+output.reliableFrom)
@@ -97,7 +98,7 @@ func (v *verification) keepLastRange(output *Output) {
 	switch given, _ := v.version.Config[gstorm.RebuildSince].(string); {
 	case evolve.IsEarlier(given, since):
 		output.Notes = append(output.Notes, fmt.Sprintf(evolve.RewritesKeptRows, since))
-	case given == "" && mayDifferEarlier && output.repairFrom(since):
+	case given == "" && mayDifferEarlier && !v.accepts(consent.Deletes) && output.repairFrom(since):
 		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. "+
 			"Verify with that flag to leave them out, or with --since %s for a repair that includes them, as after a fix or the restore of a backup", since, dayBefore(first)))
 	}
@@ -258,6 +259,11 @@ func (v *verification) rebuild(outputs []*Output) {
 // repairSince returns the --since of the repair of some outputs; "": it has none.
 func (v *verification) repairSince(outputs []*Output) string {
 	since, _ := v.version.Config[gstorm.RebuildSince].(string)
+	for _, output := range outputs {
+		if evolve.IsEarlier(output.earlierSince, since) {
+			since = output.earlierSince
+		}
+	}
 	for _, output := range outputs {
 		given, _ := timerange.TimeOf(since) // without one, it is 0
 		if own, has := timerange.TimeOf(output.reliableFrom); has && own > given {

@@ -47,6 +47,7 @@ type Output struct {
 	caveats      []string // the notes if it differs
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool
+	earlierSince string // see includeMovedRows; "": no row has moved
 	afterFirst   string // the first time after the earliest result; "": its rows have no time
 	reliableFrom string // the first time after the earliest result, if the table has older rows
 

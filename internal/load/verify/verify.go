@@ -251,7 +251,7 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	if result.From != nil {
 		output.From = result.From.Field + " " + result.From.Value
 	}
-	result.IsOpen = isFrom(v.plan.OpenRows(id))
+	earlierRows := v.limit(output, &result)
 	var err error
 	if view, isView := result.Sink.(history.View); isView {
 		err = v.compareView(ctx, output, view, result)
@@ -265,6 +265,9 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 		output.Tables, output.NotCompared = nil, v.connectors.Secrets.Error(err).Error()
 		isCopy := v.version.CopiedSpout(v.version.Component(id)) != nil
 		output.lacksTable = errors.As(err, new(*history.MissingTableError)) && !isCopy
+	}
+	for i := range output.Tables {
+		output.Tables[i].Rows -= *earlierRows
 	}
 	if i := slices.IndexFunc(output.Tables, isMostlyChanged); i >= 0 && !output.Differs() {
 		output.NotCompared = fmt.Sprintf("the job has written %d of its %d rows meanwhile: stop the job, and verify again", output.Tables[i].Changed, output.Tables[i].Rows)

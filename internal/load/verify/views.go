@@ -59,7 +59,7 @@ func (v *verification) compareView(ctx context.Context, output *Output, view his
 		columns[i] = rowdiff.Column{Name: name, Form: rowdiff.FormOf(result.Task.Sources[0].Types, name, 0), IsKey: slices.Contains(key, name)}
 	}
 	found, differing := rowdiff.NewSet(output.Name, columns), map[string][]rowdiff.Row{}
-	found.IsOpen = result.IsOpen
+	found.Scope = result.Scope
 	add := func(key string, want, has []byte) {
 		wanted, had := rowOf(want, len(columns)), rowOf(has, len(columns))
 		found.Add(wanted, had)

@@ -18,8 +18,10 @@ type Result struct {
 	Rows iter.Seq2[*gstorm.Tuple, error]
 	// From is the first value of the rows that are compared; nil: all are.
 	From *Bound
-	// IsOpen is for rowdiff.Set.IsOpen.
-	IsOpen func(column, text string) bool
+	// HasEarlierRows says that Rows also has those before From, because the target may have their keys with a later time.
+	HasEarlierRows bool
+	// Scope is for the rowdiff.Set of each table.
+	Scope rowdiff.Scope
 	// Earliest is the lowest value of the time in Rows, and Next the first one after it; nil: the rows have no time, or there are none.
 	Earliest, Next *Bound
 	// SkipsEarliest says that From is later than the user has asked, because the rows of Earliest may be incomplete.

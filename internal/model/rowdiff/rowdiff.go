@@ -81,12 +81,20 @@ type Span struct{ Lowest, Highest string }
 // Differs reports whether a row is missing, extra or different.
 func (t *Table) Differs() bool { return t.Missing+t.Extra+t.Different > 0 }
 
+// Scope says which rows are not compared, by the text of a column. Either function may be nil.
+type Scope struct {
+	Column string
+	// IsOpen reports whether an extra row counts for Table.Open.
+	IsOpen func(text string) bool
+	// IsEarlier reports whether a row is before the range. A key is left out if all its rows are, or have no text.
+	IsEarlier func(text string) bool
+}
+
 // Set has the differences of one table. It needs about 50 bytes for each.
 type Set struct {
 	// Rows is Table.Rows.
 	Rows int64
-	// IsOpen reports whether an extra row with some text in a column counts for Table.Open; nil: none does.
-	IsOpen func(column, text string) bool
+	Scope
 
 	open     int64
 	name     string
@@ -120,7 +128,10 @@ func NewSet(name string, columns []Column) *Set {
 // Add takes the row that the table should have under a key, and the one that it has. Either may be nil. It keeps their texts.
 func (s *Set) Add(want, has Row) {
 	row, example := want, Example{Kind: Different}
-	if want == nil && s.hasOpenWindow(has) {
+	if s.IsEarlier != nil && s.isBeforeRange(want) && s.isBeforeRange(has) {
+		return
+	}
+	if text := s.scopeText(has); want == nil && text != nil && s.IsOpen != nil && s.IsOpen(*text) {
 		s.open++
 		return
 	}
@@ -153,13 +164,17 @@ func (s *Set) Add(want, has Row) {
 	s.examples[id] = example
 }
 
-func (s *Set) hasOpenWindow(row Row) bool {
-	for i, text := range row {
-		if s.IsOpen != nil && text != nil && s.IsOpen(s.columns[i].Name, *text) {
-			return true
-		}
+// scopeText returns the text of a row in Scope.Column; nil: it has none, or the row is nil.
+func (s *Set) scopeText(row Row) *string {
+	if i := slices.IndexFunc(s.columns, func(c Column) bool { return c.Name == s.Column }); i >= 0 && row != nil {
+		return row[i]
 	}
-	return false
+	return nil
+}
+
+func (s *Set) isBeforeRange(row Row) bool {
+	text := s.scopeText(row)
+	return text == nil || s.IsEarlier(*text)
 }
 
 // widen adds the texts of a row, which may be nil, to some spans.

@@ -40,6 +40,8 @@ type Traits struct {
 	AllTimeStep string
 	// RowKeeper describes a step that keeps rows of any age for later ones to meet or replace: a join without bounds, or the latest row of each key; "": there is none.
 	RowKeeper string
+	// Reach is how far the times of the rows that its joins with bounds combine can lie apart.
+	Reach time.Duration
 	// Window is the period of its last windows, also if that is a day or less.
 	Window timerange.Period
 	// Period is the longest time that a row of its windows or groups is known to cover.
@@ -111,7 +113,9 @@ func traitsOf(statements []string, number int) (t Traits) {
 			t.Views = append(t.Views, strings.ToLower(view.Name.Text))
 		}
 	}
-	t.add(stage.Root)
+	if t.add(stage.Root); t.AllTimeStep == "" && joinsEvents(stage.Root, t.Inputs) {
+		t.AllTimeStep = "a join of two streams without a limit on their times"
+	}
 	for _, found := range truncation.FindAllStringSubmatch(strings.ToLower(strings.Join(statements, ";")), -1) {
 		t.Period = t.Period.Longer(timerange.Period{Calendar: found[1] + found[2]})
 	}
@@ -138,6 +142,22 @@ func inputTraits(stage *planner.Stage) (inputs []InputTraits) {
 		inputs = append(inputs, input)
 	}
 	return inputs
+}
+
+// joinsEvents reports whether a node, or one before it, joins two inputs without bounds, and neither is a whole table.
+func joinsEvents(n *operator.Node, inputs []InputTraits) bool {
+	if join, is := n.Operator.(*operator.Join); is && join.Bounds == nil && join.TTL == nil && readsEvents(n.Inputs[0], inputs) && readsEvents(n.Inputs[1], inputs) {
+		return true
+	}
+	return slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return joinsEvents(input, inputs) })
+}
+
+// readsEvents reports whether the rows of a node stem from an input that is no whole table.
+func readsEvents(n *operator.Node, inputs []InputTraits) bool {
+	if len(n.Inputs) == 0 {
+		return n.Source >= 0 && !inputs[n.Source].Whole
+	}
+	return slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return readsEvents(input, inputs) })
 }
 
 // onlyLooksUp reports whether a node of a stage, and those before it, store nothing but inputs that are whole tables. isLookedUp says that
@@ -191,6 +211,8 @@ func (t *Traits) add(n *operator.Node) {
 		t.Delays, ttl = t.Delays || step.Bounds != nil && step.Outer != [2]bool{}, step.TTL
 		if step.Bounds == nil && step.TTL == nil {
 			t.RowKeeper = "a join"
+		} else if step.Bounds != nil {
+			t.Reach += micros(max(step.Bounds.High, -step.Bounds.Low, 0))
 		}
 	case *operator.Analytic:
 		t.Accumulates, ttl = true, step.TTL
