@@ -30,6 +30,7 @@ type Commit struct {
 	Topology      string
 	After, Number uint64
 	Changes       []byte
+	Sorts         bool   // see keeper.Record; older agents ignore it
 	Stored        uint64 // size of all that is stored with it, in bytes; PutCommit sets it, 0: not known
 }
 
@@ -106,6 +107,9 @@ func (c *Client) StreamCommit(ctx context.Context, at string, commit *Commit, si
 
 func (c *Client) putCommit(ctx context.Context, at string, commit *Commit, size int, body func() (io.Reader, error)) error {
 	query := url.Values{"at": {at}, "after": {strconv.FormatUint(commit.After, 10)}, "number": {strconv.FormatUint(commit.Number, 10)}}
+	if commit.Sorts {
+		query.Set("sorts", "true")
+	}
 	response, err := c.request(ctx, &call{
 		method: http.MethodPut, path: statePath(commit.Topology, query), body: body, size: int64(size),
 		safe: true, answerWithin: commitWithin + 3*state.TimeFor(size),
@@ -170,6 +174,12 @@ func (c *Client) ReplaceState(ctx context.Context, id string, from io.Reader) er
 		method: http.MethodPut, path: "/v1/internal/state/" + url.PathEscape(id) + "/copy", body: func() (io.Reader, error) { return from, nil }, answerWithin: -1,
 	})
 	return read(response, err, nil)
+}
+
+// Snapshot returns the directory of keeper.Keeper.Snapshot on the machine of the agent that is asked. The error has the kind NotFound if it has none to offer.
+func (c *Client) Snapshot(ctx context.Context, id string) (dir string, err error) {
+	err = c.do(ctx, http.MethodPost, "/v1/internal/state/"+url.PathEscape(id)+"/snapshot", nil, &dir)
+	return dir, err
 }
 
 // LastCommit returns the number of the last commit that the agent that is asked has of a topology; 0: none.

@@ -16,6 +16,7 @@ import (
 
 // Clean removes the states of topologies that have ended, and the copies of states whose replicas are on other nodes.
 func (k *Keeper) Clean(ctx context.Context) {
+	k.removeOldSnapshots()
 	entries, err := os.ReadDir(k.options.Folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		k.options.Logger.Warn("the states of topologies can't be listed", "error", err)

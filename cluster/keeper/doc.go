@@ -16,6 +16,8 @@
 // next node, and the sender of the next commit replaces it by a copy. Damaged tells the leader, which has it replaced if no commits come. Its files
 // stay until a copy of the last commit has arrived, two other nodes have that, or the user accepts the loss.
 //
+// The only worker of a topology reads its state in place if its node has a replica: Snapshot links the files for it. Other workers get a stream.
+//
 // If a node is not sure whether its last commit was decided, because an answer was lost, it tries to have it decided before anybody reads the
 // state. That is right whoever has sent the commit: it is complete, and follows the last one that counts, or the command is refused.
 package keeper

@@ -42,6 +42,7 @@ type Record struct {
 	After    uint64 // number of the commit before; 0: there is none
 	Number   uint64
 	Changes  []byte // as a state.Packer has written them
+	Sorts    bool   // the worker can read a Snapshot in place, so a large state is worth sorting
 	Stored   uint64 // size of all that is stored with it, in bytes; Commit sets it, 0: not known
 }
 
@@ -272,6 +273,7 @@ func (k *Keeper) append(h *held, r *Record) (stored uint64, err error) {
 	switch last, _ := h.store.Last(); last {
 	case r.Number:
 	case r.After:
+		h.store.SortFor(r.Sorts)
 		err := h.store.CommitPacked(r.Number, r.Changes)
 		if errors.As(err, new(*durable.MovedError)) {
 			_ = h.close() // the next use finds out what is there now

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm/cluster/api"
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/host"
+	"github.com/gstorm/gstorm/internal/load/launch"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/disk"
@@ -34,6 +35,7 @@ type commits struct {
 	asked    uint64              // the number that the host gives to the next commit
 	next     uint64              // the number that it really has
 	stored   uint64              // size of all that is stored, in bytes; 0: not known
+	sorts    bool                // see api.Commit.Sorts
 }
 
 // state returns where the worker stores the state of the topology. It is nil if the workers of its shape make no commits.
@@ -54,7 +56,12 @@ func (w *worker) state(ctx context.Context, t *fsm.Topology, p *plan.Plan, tasks
 		w.log.Warn("the state of the topology lasts only as long as its workers, because they were placed by an older gstorm; gstorm upgrade begins to keep it")
 		return nil, nil
 	}
-	return &commits{ctx: ctx, client: w.client, topology: t.ID, own: selection.Of(p, tasks)}, nil
+	c := &commits{ctx: ctx, client: w.client, topology: t.ID, own: selection.Of(p, tasks)}
+	isOnlyWorker := len(t.Placement.Workers) == 1 // each of several would have to pass over the keys of the others
+	if c.sorts = isOnlyWorker && !w.hasBucket() && launch.ReadsInPlace(p); c.sorts && s.Kept.Number > 0 {
+		return w.withSnapshot(limited, c), nil
+	}
+	return c, nil
 }
 
 // Load implements host.Commits.
@@ -86,7 +93,7 @@ func (c *commits) Commit(number uint64, changes []state.Change) error {
 	if number != c.asked {
 		c.asked, c.next = number, api.NextCommit(c.last)
 	}
-	commit := &api.Commit{Topology: c.topology, After: c.last, Number: c.next}
+	commit := &api.Commit{Topology: c.topology, After: c.last, Number: c.next, Sorts: c.sorts}
 	pieces, size := state.Pieces(changes), 0
 	for piece := range pieces {
 		size += len(piece)

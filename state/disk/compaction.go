@@ -6,7 +6,7 @@ import (
 )
 
 // The logs are replaced in the background, by a base or a table. A base is cheaper to make, so a store only makes tables for a run that reads
-// its state in place (LoadSections), and only once the state is large.
+// its state in place (LoadSections, SortFor), and only once the state is large.
 
 // limits say when the logs are replaced. Tests lower them.
 type limits struct {
@@ -66,7 +66,22 @@ func (s *Store) compact(next uint64) {
 // sorts reports whether the logs become a table when the store is closed.
 func (s *Store) sorts() bool {
 	f := s.files
-	return s.memory > 0 && (len(f.tables) > 0 || f.olderBytes()+f.logBytes() >= s.large)
+	isLarge := len(f.tables) > 0 || f.olderBytes()+f.logBytes() >= s.large
+	return s.memory > 0 && isLarge && !s.keepsLog
+}
+
+// SortFor says whether a large state gets tables from now on, because a Snapshot will be read in place. Close then leaves the last commits in the
+// log, so that Last still knows the one before.
+func (s *Store) SortFor(snapshots bool) {
+	if s.memory, s.keepsLog = 0, true; snapshots {
+		s.memory = int(s.leastMemory) * 2
+	}
+}
+
+// HasTables reports whether the state is sorted, except for its last commits.
+func (s *Store) HasTables() bool {
+	s.finish(false)
+	return len(s.files.tables) > 0
 }
 
 // sortLogs makes a table of the logs, if they have commits, and waits for that. An error becomes the fault.
@@ -107,10 +122,13 @@ func (s *Store) replaceLogs(start func(func()), format int, replace func(old *co
 		s.fail(err)
 		return
 	}
-	old := &contents{folder: f.folder, topology: f.topology, hash: newHasher(), base: f.base, tables: f.tables, logs: f.logs[:before:before], buffer: new(buffer)}
-	old.indexed = true // these logs end with complete commits, and each checks their records
-	number := f.number
+	old, number := f.upToLog(before), f.number
 	s.begin(start, func() compacted { return replace(old, number) })
+}
+
+// upToLog returns the files before a log, for another goroutine. Those logs must end with complete commits; reading them checks their records.
+func (c *contents) upToLog(log int) *contents {
+	return &contents{folder: c.folder, topology: c.topology, hash: newHasher(), base: c.base, tables: c.tables, logs: c.logs[:log:log], buffer: new(buffer), indexed: true}
 }
 
 func (s *Store) begin(start func(func()), job func() compacted) {

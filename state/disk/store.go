@@ -25,6 +25,7 @@ type Store struct {
 
 	memory       int           // for sorting; 0: the store makes no tables
 	shared       *sharedTables // of the last LoadSections; nil: it has left nothing in the files
+	keepsLog     bool          // see SortFor
 	hasCommitted bool
 }
 

@@ -59,14 +59,18 @@ func newEvolving(commits host.Commits, p *plan.Plan, letters *deadletters.List, 
 		e.own, e.leads = selection.Of(p, o.Share.Tasks), slices.Contains(o.Share.Tasks, 1)
 	}
 	_, isSectioned := commits.(Sectioned)
-	gainsFromSorting := slices.ContainsFunc(p.Components, func(c plan.Component) bool { return statesInPlace(&c) != nil })
-	if !isSectioned || !gainsFromSorting || o.Spill == nil {
+	if !isSectioned || !ReadsInPlace(p) || o.Spill == nil {
 		return e
 	}
 	if spills := budget.OfWorker(p.Config, o.SpillDir, o.Spill); spills != nil { // what is read in place must be able to spill
 		e.sorting = min(spills.Budget/sortingShare, mostSorting)
 	}
 	return e
+}
+
+// ReadsInPlace reports whether a plan has a state that can stay in the files of a Sectioned store.
+func ReadsInPlace(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.Components, func(c plan.Component) bool { return statesInPlace(&c) != nil })
 }
 
 // readInPlace is read, but leaves the large parts of some states to section. selects may be nil for none.

@@ -72,17 +72,18 @@ func (st *States) RunViews(ctx context.Context) error { return st.views.run(ctx)
 // Routes returns the routes of this package, by pattern.
 func (st *States) Routes() map[string]web.Route {
 	all := map[string]web.Route{
-		"GET /v1/topologies/{name}/state":  {Role: web.Operate, Leader: true, Handle: st.getTopologyState},
-		"PUT /v1/topologies/{name}/state":  {Role: web.Operate, Leader: true, Handle: st.putTopologyState},
-		"POST /v1/topologies/{name}/state": {Role: web.Operate, Leader: true, Handle: st.acceptLoss},
-		"POST /v1/internal/commits":        {Role: web.Internal, Leader: true, Handle: st.postCommit},
-		"GET /v1/internal/state/{id}":      {Role: web.Internal, Handle: st.getState},
-		"PUT /v1/internal/state/{id}":      {Role: web.Internal, Handle: st.putCommit},
-		"GET /v1/internal/state/{id}/last": {Role: web.Internal, Handle: st.getLastCommit},
-		"PUT /v1/internal/state/{id}/copy": {Role: web.Internal, Handle: st.putStateCopy},
-		"POST /v1/internal/buckets/{id}":   {Role: web.Internal, Handle: st.writers.postOwn},
-		"POST /v1/internal/replicas/{id}":  {Role: web.Internal, Handle: st.postReplicas},
-		"POST /v1/internal/salvage/{id}":   {Role: web.Internal, Handle: st.postSalvage},
+		"GET /v1/topologies/{name}/state":       {Role: web.Operate, Leader: true, Handle: st.getTopologyState},
+		"PUT /v1/topologies/{name}/state":       {Role: web.Operate, Leader: true, Handle: st.putTopologyState},
+		"POST /v1/topologies/{name}/state":      {Role: web.Operate, Leader: true, Handle: st.acceptLoss},
+		"POST /v1/internal/commits":             {Role: web.Internal, Leader: true, Handle: st.postCommit},
+		"GET /v1/internal/state/{id}":           {Role: web.Internal, Handle: st.getState},
+		"PUT /v1/internal/state/{id}":           {Role: web.Internal, Handle: st.putCommit},
+		"GET /v1/internal/state/{id}/last":      {Role: web.Internal, Handle: st.getLastCommit},
+		"PUT /v1/internal/state/{id}/copy":      {Role: web.Internal, Handle: st.putStateCopy},
+		"POST /v1/internal/state/{id}/snapshot": {Role: web.Internal, Handle: st.postSnapshot},
+		"POST /v1/internal/buckets/{id}":        {Role: web.Internal, Handle: st.writers.postOwn},
+		"POST /v1/internal/replicas/{id}":       {Role: web.Internal, Handle: st.postReplicas},
+		"POST /v1/internal/salvage/{id}":        {Role: web.Internal, Handle: st.postSalvage},
 	}
 	maps.Copy(all, st.views.viewRoutes())
 	maps.Copy(all, st.savepointRoutes())
@@ -196,7 +197,7 @@ func (st *States) putCommit(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	record := &keeper.Record{Topology: r.PathValue("id"), After: after, Number: number, Changes: changes}
+	record := &keeper.Record{Topology: r.PathValue("id"), After: after, Number: number, Changes: changes, Sorts: query.Has("sorts")}
 	switch query.Get("at") {
 	case api.ThisNode:
 		err = st.keeper.Commit(r.Context(), record)
@@ -229,6 +230,14 @@ func (st *States) getLastCommit(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	return web.Answer(w, number)
+}
+
+func (st *States) postSnapshot(w http.ResponseWriter, r *http.Request) error {
+	dir, err := st.keeper.Snapshot(r.Context(), r.PathValue("id"))
+	if err != nil {
+		return stateError(err)
+	}
+	return web.Answer(w, dir)
 }
 
 func (st *States) putStateCopy(w http.ResponseWriter, r *http.Request) error {
