@@ -98,16 +98,20 @@ func (f *files) divide(inOrder []string) {
 	for i := f.task.Index; i < len(f.all); i += max(f.task.Tasks, 1) {
 		f.names = append(f.names, f.all[i])
 	}
-	host := f.host
-	if len(f.all) == 1 { // the task itself is the partition
-		host = nil
-	}
 	f.inOrder = slices.DeleteFunc(slices.Clone(inOrder), func(name string) bool { return !f.stores(name) })
 	var ranks []int
 	if f.readsByName() {
 		ranks = merge.Sequence(len(f.inOrder))
 	}
-	f.order = merge.NewOrder(f.inOrder, ranks, host, mostBegun, f.firstTime)
+	f.order = merge.NewOrder(f.inOrder, ranks, f.partitionHost(), mostBegun, f.firstTime)
+}
+
+// partitionHost returns the host for merge.NewOrder. With one file, the task itself is the partition.
+func (f *files) partitionHost() eventtime.Files {
+	if len(f.all) == 1 {
+		return nil
+	}
+	return f.host
 }
 
 // stores reports whether the task stores the offset in a file. The first task stores those in files that no task reads.
@@ -361,7 +365,7 @@ func (f *files) Positions() (map[string]json.RawMessage, error) {
 	at.LacksBreak = at.Size > 0 && f.task.Commits && f.now.lastByteIsInLine(at.Size)
 	at.File, at.Latest = idOf(f.now.info).inode, max(f.begun[f.now.name].Latest, f.latest(f.now.name))
 	before := f.begun[f.now.name]
-	if at.Span = before.Span; at.Offset != before.Offset {
+	if at.Span = before.Span; at.Offset != before.Offset && !before.isReadAgain() {
 		at.Span = before.Extended(before.Offset > 0, f.openedAt, time.Now())
 	}
 	f.read[f.now.name], err = json.Marshal(at)
@@ -373,7 +377,7 @@ func (f *files) latest(name string) int64 {
 	if f.host == nil {
 		return 0
 	}
-	if len(f.all) == 1 { // see divide
+	if len(f.all) == 1 { // see partitionHost
 		name = ""
 	}
 	return f.host.Latest(name)
@@ -408,6 +412,7 @@ func (f *files) Seek(positions map[string]json.RawMessage) (err error) {
 	if err := f.storeAdopted(adopted); err != nil {
 		return err
 	}
+	f.orderAfterReset()
 	for name, at := range f.begun {
 		if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) && at.Size == 0 && at.Offset > 0 {
 			if err := at.gap(f.task, name, "is gone now"); err != nil {

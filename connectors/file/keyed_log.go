@@ -1,9 +1,11 @@
 package file
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"slices"
 	"strings"
@@ -12,11 +14,13 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/keyedlog"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
+	"github.com/gstorm/gstorm/connectors/internal/merge"
 	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/model/history"
 )
 
-// This file reads files whose rows replace each other by a key, so that the order of the files decides the result.
+// This file reads files whose rows replace each other by a key, so that the order of the files decides the result. A replay and a reset keep that order
+// for all files, because a later step may have the key.
 
 func logKeyOption() catalog.Option {
 	return catalog.Option{Name: history.LogKeyOption, Type: catalog.Texts, Doc: "the key of a table whose files are [a log of changes](docs/guides/reloading.md#several-files-with-a-key), which gstorm sets"}
@@ -160,4 +164,50 @@ func (f *files) logReplacement(name string) {
 		return
 	}
 	f.task.Logger.Warn(what+". If it is a log that was rotated to another directory, the last lines of the former file are missing: add a pattern for that to the option path", "file", name)
+}
+
+// ranksByArrival returns the ranks of merge.NewOrder for some files, whose names and spans a function knows.
+//
+// The files of a log of changes are read one after the other. If all their names have dates, these come before their arrival, so that the
+// file of an earlier day that came late gets its place.
+func (f *files) ranksByArrival(files []string, describe func(file string) (name string, span merge.Span)) []int {
+	spans, dates, areDated := make([]merge.Span, len(files)), make([]int64, len(files)), true
+	for i, file := range files {
+		var name, series string
+		name, spans[i] = describe(file)
+		series, dates[i] = logname.Dated(name)
+		areDated = areDated && series != ""
+	}
+	ranks := merge.ByArrival(spans)
+	if !f.readsByName() {
+		return ranks
+	}
+	if !areDated {
+		clear(dates)
+	}
+	order := merge.Sequence(len(ranks))
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(dates[a], dates[b]), cmp.Compare(ranks[a], ranks[b])) })
+	for place, file := range order {
+		ranks[file] = place
+	}
+	return ranks
+}
+
+// isReadAgain reports whether a reset has kept only the arrival of a file; see history.ArrivalOf.
+func (p place) isReadAgain() bool { return p.Offset == 0 && p.Found != 0 }
+
+// orderAfterReset has the files that were read before a reset come in their former order, and new ones after them.
+func (f *files) orderAfterReset() {
+	if !slices.ContainsFunc(f.inOrder, func(name string) bool { return f.begun[name].isReadAgain() }) {
+		return
+	}
+	ranks := f.ranksByArrival(f.inOrder, func(name string) (string, merge.Span) {
+		return name, cmp.Or(f.begun[name].Span, merge.Span{Found: math.MaxInt64, Advanced: math.MaxInt64})
+	})
+	f.order = merge.NewOrder(f.inOrder, ranks, f.partitionHost(), mostBegun, f.firstTime)
+	rankOf := map[string]int{}
+	for i, name := range f.inOrder {
+		rankOf[name] = ranks[i]
+	}
+	slices.SortStableFunc(f.inOrder, func(a, b string) int { return cmp.Compare(rankOf[a], rankOf[b]) })
 }

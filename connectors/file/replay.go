@@ -27,6 +27,7 @@ import (
 type replayed struct {
 	files
 	rotates  bool // a log may have several files
+	follows  bool // the live spout does
 	links    logname.Links
 	cut      map[string]json.RawMessage
 	past     map[string]*pastFile
@@ -48,6 +49,7 @@ func (s *spout) Replay(of history.Range) (err error) {
 		r.patterns, r.limits, r.hasChanges = live.patterns, live.limits, live.hasChanges
 	case *followed:
 		r.patterns, r.limits, r.hasChanges, r.rotates = live.patterns, live.limits, live.hasChanges, true
+		r.follows = true
 	}
 	if r.past, r.missing, err = readPast(of.Cut); err != nil {
 		return err
@@ -92,6 +94,9 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 			extent.Removed = append(extent.Removed, fmt.Sprintf("%s is now %s, which the option path does not match", p.Name, e.name))
 			renamed = append(renamed, p)
 		}
+		if hasGrown := p.Size > 0 && e.name == p.Name && e.info.Size() > p.Size; hasGrown && !r.follows {
+			extent.Unread = append(extent.Unread, e.name)
+		}
 		left, extent.Latest = append(left, p), max(extent.Latest, p.Latest)
 		extent.Records += p.Line
 		extent.Bytes += p.Offset
@@ -105,6 +110,11 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 			others, extent.IsEdited = slices.Delete(others, i, i+1), true
 		} else {
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
+		}
+	}
+	for _, e := range others {
+		if isNew := e.matched && r.cut[e.name] == nil && e.info.Size() > 0; isNew && !r.follows {
+			extent.Unread = append(extent.Unread, e.name)
 		}
 	}
 	holes := holesAmong(gone, left)
@@ -166,12 +176,15 @@ const copyTime = 10 * time.Minute
 
 // lastWritten returns history.Extent.GoneWritten.
 func lastWritten(gone, left []*pastFile) int64 {
-	var last int64
-	for _, p := range gone {
-		last = max(last, p.written())
+	if len(gone) == 0 {
+		return 0
 	}
-	isOfSameCopy := func(p *pastFile) bool { return p.written() < last+copyTime.Nanoseconds() }
-	if slices.ContainsFunc(left, isOfSameCopy) {
+	first, last := int64(math.MaxInt64), int64(0)
+	for _, p := range gone {
+		first, last = min(first, p.written()), max(last, p.written())
+	}
+	isOfSameCopy := func(p *pastFile) bool { return p.written() < first+copyTime.Nanoseconds() }
+	if slices.ContainsFunc(left, isOfSameCopy) && last < first+copyTime.Nanoseconds() {
 		return 0
 	}
 	return time.Unix(0, last).UnixMilli()
@@ -290,7 +303,7 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	if r.rotates {
 		r.sortRotated(&search)
 	}
-	ranks := r.ranks()
+	ranks := r.ranksByArrival(r.names, func(label string) (string, merge.Span) { return r.past[label].Name, r.past[label].Span })
 	r.planKeyed(&search, ranks)
 	first := func(label string) int64 {
 		t, err := r.past[label].open(&search, r.limits.Small())
@@ -303,31 +316,6 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	r.paused, r.begun, r.read = map[string]*tail{}, map[string]place{}, map[string]json.RawMessage{}
 	r.task, r.limits, r.opener = task, r.limits.Counted(task), r.resume
 	return nil
-}
-
-// ranks returns those of merge.NewOrder. The files of a log of changes are read one after the other. If all their names have dates, these come before
-// their arrival, so that a rebuild puts the file of an earlier day that came late in its place.
-func (r *replayed) ranks() []int {
-	spans, dates, areDated := make([]merge.Span, len(r.names)), make([]int64, len(r.names)), true
-	for i, label := range r.names {
-		var series string
-		spans[i] = r.past[label].Span
-		series, dates[i] = logname.Dated(r.past[label].Name)
-		areDated = areDated && series != ""
-	}
-	ranks := merge.ByArrival(spans)
-	if !r.readsByName() {
-		return ranks
-	}
-	if !areDated {
-		clear(dates)
-	}
-	order := merge.Sequence(len(ranks))
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(dates[a], dates[b]), cmp.Compare(ranks[a], ranks[b])) })
-	for place, file := range order {
-		ranks[file] = place
-	}
-	return ranks
 }
 
 // sortRotated puts the files of a log in the order in which they were written.

@@ -78,7 +78,13 @@ func (s *databaseSink) Compare(ctx context.Context, r history.Result, sources []
 		}
 	}
 	for _, t := range c.tables {
-		tables = append(tables, t.found.Table())
+		found := t.found.Table()
+		if isHiddenByRange := r.From != nil && r.Earliest != nil; isHiddenByRange {
+			if found.HasOlderRows, err = t.hasRowBefore(ctx, r.Earliest); err != nil {
+				return nil, fmt.Errorf("table %s: %w", t.table.ID, err)
+			}
+		}
+		tables = append(tables, found)
 	}
 	return tables, nil
 }
@@ -257,6 +263,16 @@ func (t *comparison) compare(ctx context.Context, from *history.Bound, scope row
 		return err
 	}
 	return t.findExtra(ctx, inRange)
+}
+
+func (t *comparison) hasRowBefore(ctx context.Context, bound *history.Bound) (has bool, err error) {
+	isLater, err := t.rows.From(bound)
+	if err != nil {
+		return false, err
+	}
+	_, table := t.rows.Names()
+	err = t.rows.Query(ctx, fmt.Sprintf("SELECT %s FROM %s t WHERE NOT (%s) LIMIT 1", t.rows.Text("1"), table, isLater), func([][]byte) { has = true })
+	return has, err
 }
 
 // texts returns an expression for each column of the rows with some name.

@@ -30,7 +30,8 @@ func (g *gate) noteTime(t *gstorm.Tuple) bool {
 		return true
 	}
 	at := g.timeOf(t)
-	if at != timerange.Beginning && at < g.earliest {
+	isCounted := at != timerange.Beginning && (at >= g.exit.Range.From || !g.exit.Range.IsNearGap)
+	if isCounted && at < g.earliest {
 		g.earliest, g.isEarliestStored = at, false
 	}
 	if at != timerange.Beginning && g.compared != nil {

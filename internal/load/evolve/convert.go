@@ -132,6 +132,10 @@ func (p *Plan) convertVisible(c *state.Change, put func(next *state.Change, used
 		next.Component = t.to
 		put(&next, true)
 		return nil
+	case t.keepsOrigin && c.State == "" && history.ArrivalOf(c.Value) != nil:
+		next.Component, next.Value = t.to, history.ArrivalOf(c.Value)
+		put(&next, true)
+		return nil
 	case isFloor(c) && routed && !r.used: // its windows are gone, so the watermark becomes the floor
 		return nil
 	case name == outboxState:

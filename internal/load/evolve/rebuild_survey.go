@@ -440,6 +440,7 @@ func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
 	if exit.Range != nil && p.since != "" {
 		writesParts := p.accepted.Has(consent.Gaps) && (!p.rebuild.Compares || p.comparesParts)
 		exit.Range.SkipsEarliest = !writesParts && !isWhole(exit.Range, missing)
+		exit.Range.IsNearGap = exit.Range.SkipsEarliest && r.hasState && missing.until > 0 && !exit.Range.IsWholeAfter(missing.until)
 	}
 	// The earliest result may be a late row, with expired days after it.
 	hasUnknownBeginning := missing.isUndated && p.since == "" && !p.rebuild.Compares
@@ -471,6 +472,9 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 	case extent.Snapshot && !past.Table:
 		p.doubt(consent.Doubt{Reason: consent.Snapshot, Text: fmt.Sprintf("spout %s has only the current rows of its tables, and not their past changes, so recent changes come twice", spout)})
 	}
+	if !past.Table { // a table is read beyond the cut
+		p.unread = append(p.unread, extent.Unread...)
+	}
 	if extent.Snapshot {
 		p.snapshots = append(p.snapshots, spout)
 	}
@@ -485,6 +489,9 @@ func (p *Plan) Snapshots() []string { return p.snapshots }
 
 // SafeSince returns the earliest --since with which the rebuild would not lack input; "": it lacks none, or no such time is known. It follows Survey.
 func (p *Plan) SafeSince() string { return p.safeSince }
+
+// Unread returns a list of the files that have lines after the cut; "": none is known. It follows Survey.
+func (p *Plan) Unread() string { return summary(p.unread) }
 
 // HasGaps reports whether a part of the history is known to be gone, also if it is before the range. It follows Survey.
 func (p *Plan) HasGaps() bool { return p.hasGaps }
@@ -585,6 +592,7 @@ type rebuildPlan struct {
 	results       []result
 	calls         []string // see Calls
 	snapshots     []string // see Snapshots
+	unread        []string // see Unread
 	withoutInput  []string // see HasHadNoInput
 	siblings      []string // see warnOfSiblings
 	undatedGaps   string   // see UndatedGaps

@@ -29,7 +29,8 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 	}
 	earliest := result.Earliest.Field + " " + result.Earliest.Value
 	hasOlder, hasLater := extraRowsAround(o.Tables, result.Earliest)
-	o.hasOlderRows, o.afterFirst = hasOlder, result.Next.Value
+	o.hasOlderRows = hasOlder || slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.HasOlderRows })
+	o.afterFirst, o.isAfterBeginning = result.Next.Value, !v.beginsBefore(o, result.Next)
 	hasLater = hasLater && v.beginsBefore(o, result.Earliest) // otherwise --since says that the later rows have their input
 	if result.SkipsEarliest {
 		advice := "--since " + result.Next.Value + " leaves them out"
@@ -54,10 +55,14 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 func (v *verification) shareDoubtOfBeginning() {
 	for _, o := range v.report.Outputs {
 		i := slices.IndexFunc(v.report.Outputs, func(other *Output) bool { return other.hasOlderRows && v.shareSource(o, other) })
-		if i < 0 || o.hasOlderRows || o.hasGaps || o.Tables == nil {
+		isSettled := o.hasOlderRows || o.hasGaps || o.isAfterBeginning || o.afterFirst == "" && v.accepts(consent.Totals)
+		if i < 0 || isSettled || o.Tables == nil {
 			continue
 		}
 		cause := v.report.Outputs[i].Name + " has rows from before the history, so input of this table may be gone too"
+		if o.afterFirst == "" {
+			cause += fmt.Sprintf(" (restore the former state or that input; %s takes the totals of the history for right)", consent.Totals.Flag())
+		}
 		switch {
 		case !o.Differs():
 			o.Skipped = cmp.Or(o.Skipped, "what earlier input has added to it: "+cause+v.wholeAdvice(o))

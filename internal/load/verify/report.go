@@ -22,6 +22,8 @@ var sinkID = regexp.MustCompile(`^(postgres|mysql|sqlite)(_\d+)?$`)
 type Report struct {
 	Checkpoint uint64    `json:"checkpoint"`
 	Outputs    []*Output `json:"outputs"`
+	// Unread lists files whose lines the job has not read up to that checkpoint; "": none is known.
+	Unread string `json:"unread,omitempty"`
 	// Repair has the arguments of gstorm run that correct the differences; nil: there are none.
 	Repair []string `json:"-"`
 	// IsRunning says that the job is known to run, so that it has to be stopped for the repair.
@@ -54,6 +56,7 @@ type Output struct {
 	isRestored        bool // its target lacks batches that the checkpoint knows as written
 	hasEarlierLookups bool // see evolve.EarlierLookups
 	hasOpenWindows    bool // a bolt before it has results that wait for the watermark
+	isAfterBeginning  bool // its range lacks the earliest rows of the history
 	hasOlderRows      bool // its table has extra rows from before the history
 	lacksTable        bool // its target is gone
 	hasGaps           bool // a part of the history is gone, if only before the range
@@ -102,6 +105,9 @@ func (r *Report) Lines() (lines []string) {
 		for _, note := range o.Notes {
 			lines = append(lines, "  note: "+note)
 		}
+	}
+	if r.Unread != "" {
+		lines = append(lines, "note: the job has not read this input yet, so the tables were compared without it: "+r.Unread)
 	}
 	if equal+differing+skipped == 0 {
 		return append(lines, "the job has no table that verify can compare")

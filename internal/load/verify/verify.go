@@ -109,6 +109,7 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 			err = v.chooseOutputs()
 		}
 		if err == nil && v.plan != nil {
+			v.report.Unread = v.plan.Unread()
 			err = v.recompute(ctx)
 		}
 		if err == nil {

@@ -30,7 +30,7 @@ type Extent struct {
 	// GoneUntil is the latest time that the other parts can have, in milliseconds since 1970; 0: it is not known.
 	GoneUntil int64
 	// GoneWritten is when the last of the oldest files that are gone was written, in the same unit, if GoneUntil is not known.
-	// It is 0 too if the files that are left were written at about that time, as after a copy of all.
+	// It is 0 too if all these files were written at about the time of one that is left, as after a copy of all.
 	GoneWritten int64
 	// Latest is the latest event time of what is left, in the same unit; 0: it is not known.
 	Latest int64
@@ -44,6 +44,8 @@ type Extent struct {
 	Removed []string
 	// Lost describes these files, and Expired those among them that are no holes; nil: there are none.
 	Lost, Expired *LostFiles
+	// Unread has the files with lines after the range, if the source is not followed.
+	Unread []string
 	// Snapshot says that the source has the current rows of a table in place of its changes.
 	Snapshot bool
 	// HasRead reports whether a spout with some offsets has emitted all changes before the survey; nil: the source has no such changes.

@@ -23,3 +23,20 @@ func IsOrigin(value json.RawMessage) bool {
 	var o Origin
 	return json.Unmarshal(value, &o) == nil && o.IsOrigin
 }
+
+// ArrivalOf returns what outlasts a reset of the offset in a file that is not followed: when the file came (merge.Span), so that the spout
+// reads a correction after its original again. It returns nil for any other value.
+func ArrivalOf(value json.RawMessage) json.RawMessage {
+	var at struct {
+		Found    int64 `json:"found"`
+		Advanced int64 `json:"advanced"`
+		Line     *int  `json:"line,omitempty"`  // only files of lines have it
+		Inode    *int  `json:"inode,omitempty"` // and only followed ones this
+	}
+	if json.Unmarshal(value, &at) != nil || at.Found == 0 || at.Line == nil || at.Inode != nil {
+		return nil
+	}
+	at.Line = new(0)
+	text, _ := json.Marshal(at) // numbers have no errors
+	return text
+}

@@ -71,6 +71,8 @@ type Table struct {
 	// Open is how many rows it has of windows that are still open. The end of an earlier run has written them, and they are not compared.
 	Open     int64     `json:"open,omitempty"`
 	Examples []Example `json:"examples,omitempty"`
+	// HasOlderRows says that it has rows before the earliest time of the result, also if these are before the range.
+	HasOlderRows bool `json:"-"`
 	// Spans has for each column the span of its texts among the rows that differ, and ExtraSpans among the extra ones.
 	Spans, ExtraSpans map[string]Span `json:"-"`
 }

@@ -95,6 +95,8 @@ type Range struct {
 	// HasGaps says that only rows after the earliest time are deleted, and none up to GoneUntil.
 	HasGaps   bool  `json:"gaps,omitempty"`
 	GoneUntil int64 `json:"gone_until,omitempty"`
+	// IsNearGap says that the first rows may have input that is gone, whatever earlier rows the history has. These then do not count as the earliest.
+	IsNearGap bool `json:"near_gap,omitempty"`
 	// SkipsEarliest says that the rows with the earliest time are not written.
 	SkipsEarliest bool `json:"skips_earliest,omitempty"`
 }
