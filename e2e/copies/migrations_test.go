@@ -471,6 +471,31 @@ func TestAQueryHasOneSlotAndNamesWhatItRoundsOrDrops(t *testing.T) {
 	s.untilLogged("the lookup drops a row")
 }
 
+func TestASinkNamesAColumnThatRoundsItsTotals(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			server := startServer(t, kind)
+			s := newShop(t, server, server)
+			s.exec(s.target, "CREATE TABLE sales (customer_id BIGINT PRIMARY KEY, total DECIMAL(12, 2))")
+			s.exec(s.source, "ALTER TABLE orders %s DECIMAL(12, 4)", s.dialect("ALTER price TYPE", "MODIFY price"))
+			s.copy = s.newJob("sales.sql", fmt.Sprintf(`
+				CREATE TABLE orders WITH ('connector' = '%[1]s_changes', 'url' = '%[2]s', 'table' = 'orders');
+				CREATE TABLE sales (customer_id BIGINT PRIMARY KEY, total DECIMAL) WITH ('connector' = '%[1]s', 'url' = '%[3]s', 'table' = 'sales');
+				INSERT INTO sales SELECT customer_id, sum(price) AS total FROM orders GROUP BY customer_id`, kind, s.source.url, s.target.url))
+			s.until(func() string {
+				return map[bool]string{false: "sales lacks rows"}[len(s.query(s.target, "SELECT 1 FROM sales")) == 2]
+			})
+			const warning = "rounds values to 2 digits after the point"
+			if strings.Contains(s.copy.log(), warning) {
+				t.Errorf("only zeros were left out, and the log has:\n%s", s.copy.log())
+			}
+			s.exec(s.source, "UPDATE orders SET price = 1.2345 WHERE id = 1")
+			s.untilLogged(warning)
+		})
+	}
+}
+
 // A server that shuts down refuses connections, ends the ordinary ones, and waits for its replications.
 func TestAJobEndsItsReplicationWhileItCannotConnect(t *testing.T) {
 	harness.Slow(t, "five seconds")

@@ -15,7 +15,7 @@ import (
 // would compare other values in silence, and its types would refuse them. So the spout stops before the first converted row.
 
 // loadAgain says how a job gets the present columns of the catalog.
-const loadAgain = "Adapt the job if it relies on that column, and start it again; in a cluster, upgrade it"
+const loadAgain = "Adapt the job if it relies on that column, and start it again, which names the --rebuild that a query needs; in a cluster, upgrade it"
 
 // FromCatalogOption returns the spouts' option dbtable.Option.
 func FromCatalogOption() catalog.Option {
@@ -35,7 +35,7 @@ func CheckCatalogTypes(v catalog.Values, table string, now dbtable.Table) error 
 		was, is := planned[column], now.Types[column]
 		if !slices.Contains([]string{"", "ANY", is, now.TypeInFlows(column)}, was) {
 			return broker.Permanent(fmt.Errorf("change capture of %s has stopped: the column %s has the type %s now, and the job was loaded when it had %s. %s. "+
-				"Until it has loaded the table again, the step changes takes that column for unchanged, so keep the table's writers paused if a condition reads it",
+				"If a condition of the step changes reads that column, keep the table's writers paused until the table is loaded again: the step takes the column for unchanged meanwhile",
 				table, column, is, was, loadAgain))
 		}
 	}

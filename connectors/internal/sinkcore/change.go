@@ -31,6 +31,9 @@ type Table struct {
 	related bool           // its sink writes other tables too
 	options catalog.Values // for broker.ReadRow
 	checked []string       // the last columns that it was found to have
+
+	scales    []scaledColumn // those of its columns that can round a field with the type DECIMAL
+	hasScales bool           // they were read
 }
 
 // Change is what is to be done to a table.
@@ -41,8 +44,9 @@ type Change struct {
 	// lacks is missing in the source too.
 	InOrder bool
 
-	keys    []string // see rowKeys; nil: not computed yet
-	reached []string // of a delete whose cascades the sink repeats: the IDs of the tables that these can change
+	keys         []string // see rowKeys; nil: not computed yet
+	reached      []string // of a delete whose cascades the sink repeats: the IDs of the tables that these can change
+	awaitsParent bool     // see marks.awaitsParents
 }
 
 // readRow sets the row from a tuple. Typed times in its key are in UTC, so that equal ones have one spelling, unless their column holds dates.
@@ -94,10 +98,10 @@ func (c *Change) NewKey() []any {
 }
 
 // isBarrier reports whether the change concerns rows besides those of rowKeys. Children that overtook a new key of their parent could
-// reference a key that it has yet to give up.
+// reference a key that it has yet to give up. But a row must not hold back the snapshot that brings its own parent.
 func (c *Change) isBarrier() bool {
 	cascadesInTarget := len(c.Table.Cascades) > 0 && (c.Removes() || c.Moves())
-	movesParent := c.Table.related && c.Moves()
+	movesParent := c.Table.related && c.Moves() && !c.awaitsParent
 	return c.Operation == broker.Truncate || movesParent || cascadesInTarget || c.cascades()
 }
 

@@ -48,8 +48,7 @@ type Changes struct {
 	earlier      []*gstorm.Tuple
 	patience     patience
 	sources      *sources // nil: the sink follows no definitions
-	// afterSend is marks.finish; nil: the sink marks no rows.
-	afterSend func(ctx context.Context, changes, earlier []*Change, failed gstorm.TupleErrors) error
+	marks        *marks   // of the current transaction; nil: the sink marks no rows
 }
 
 // NewChanges returns the changes of a sink with some options.
@@ -205,8 +204,8 @@ func (s *Changes) Write(ctx context.Context, tuples []*gstorm.Tuple, send Send) 
 	}
 	earlier = slices.DeleteFunc(earlier, func(c *Change) bool { return c == nil || c.isSweep() })
 	result, err := apply(changes, earlier, failed, send, s.patience.of(len(changes), len(earlier)))
-	if err == nil && s.afterSend != nil {
-		err = s.afterSend(ctx, changes, earlier, failed)
+	if err == nil && s.marks != nil {
+		err = s.marks.finish(ctx, changes, earlier, failed)
 	}
 	if err != nil {
 		return nil, err
@@ -269,6 +268,7 @@ func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*
 		if i < lastDefinition {
 			s.dropFormerTexts(c)
 		}
+		c.awaitsParent = s.marks != nil && s.marks.awaitsParents(c.Table)
 		changes[i] = c
 	}
 	return changes, failed, nil

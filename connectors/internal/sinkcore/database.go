@@ -52,7 +52,7 @@ type Database interface {
 
 // NewDatabaseSink returns the bolt of a driver, for the option table and broker.ColumnOptions.
 func NewDatabaseSink(v catalog.Values, d Database) gstorm.Bolt {
-	w := &databaseWriter{Database: d, changes: NewChanges(v, d.Describe)}
+	w := &databaseWriter{Database: d, changes: NewChanges(v, d.Describe), rounding: map[[2]string]bool{}}
 	if v.Bool("changes") {
 		w.changes.sources = &sources{db: d, tables: map[string]*tableschema.Table{}, missing: map[string]string{}}
 	}
@@ -94,9 +94,10 @@ type databaseWriter struct {
 	// begun has the IDs of the tables that were written since a start with empty state; nil: the run has resumed.
 	begun       map[string]bool
 	keepsState  bool
-	timedOut    bool // the last batch has met its usual time limit while it was marking or cascading
-	hasWritten  bool // the last attempt of this run has written its batch
-	hasCascaded bool // the current batch has repeated a cascade, which can have any number of rows
+	timedOut    bool               // the last batch has met its usual time limit while it was marking or cascading
+	hasWritten  bool               // the last attempt of this run has written its batch
+	hasCascaded bool               // the current batch has repeated a cascade, which can have any number of rows
+	rounding    map[[2]string]bool // the IDs of tables and their columns that warnOfRounding has named
 	task        *gstorm.TaskContext
 	marks       *marks // as the last transaction has left them; nil: they have to be read
 }
@@ -177,7 +178,7 @@ func (w *databaseWriter) Write(ctx context.Context, c gstorm.Commit, tuples []*g
 
 // prepareMarks has a batch of captured changes mark its rows while their table is loaded again.
 func (w *databaseWriter) prepareMarks(ctx context.Context, c gstorm.Commit) (err error) {
-	if w.changes.afterSend = nil; c.Writer == "" || !w.changes.values.Bool("changes") {
+	if w.changes.marks = nil; c.Writer == "" || !w.changes.values.Bool("changes") {
 		return nil
 	}
 	if w.marks == nil || w.marks.writer != c.Writer {
@@ -185,7 +186,7 @@ func (w *databaseWriter) prepareMarks(ctx context.Context, c gstorm.Commit) (err
 			return err
 		}
 	}
-	w.changes.afterSend = w.marks.finish
+	w.changes.marks = w.marks
 	return nil
 }
 
@@ -265,7 +266,7 @@ func (w *databaseWriter) forgetNotes() {
 
 // applyMarking is applyCascading, and marks the rows of the tables that are loaded again.
 func (w *databaseWriter) applyMarking(ctx context.Context, changes []*Change) error {
-	keepsMarks := w.changes.afterSend != nil
+	keepsMarks := w.changes.marks != nil
 	switch {
 	case changes[0].beginsMarks() && keepsMarks:
 		return w.marks.begin(ctx, changes[0])
@@ -299,6 +300,9 @@ func (w *databaseWriter) applyMarking(ctx context.Context, changes []*Change) er
 // apply names the table in a refusal if the sink has several, and the fix for changes that may never get through.
 func (w *databaseWriter) apply(ctx context.Context, changes []*Change) error {
 	if err := w.warnOfOldRows(ctx, changes); err != nil {
+		return err
+	}
+	if err := w.warnOfRounding(ctx, changes); err != nil {
 		return err
 	}
 	err := w.applyMarking(ctx, changes)

@@ -11,7 +11,7 @@
 //   - A change never overtakes a refused change of its row. It is merged with it, and if the target takes the result, both are done. Otherwise
 //     the host keeps both as they were. Keeping only the newest would lose the steps of a swap.
 //   - A truncate, and a delete or key change that cascades, is a barrier: it affects rows whose keys are unknown. With several tables
-//     each key change is one.
+//     each key change is one, unless its row may wait for a parent that a new snapshot brings back.
 //   - Rows that conflict with other rows are tried again at the end of the batch, alone and together, because a parent may follow its child,
 //     and a deferred constraint holds only for a whole source transaction.
 //

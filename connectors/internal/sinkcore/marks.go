@@ -91,6 +91,25 @@ func (m *marks) supersede(changes []*Change) bool {
 	})
 }
 
+// awaitsParents reports whether rows of a table can reference rows that an early sweep has deleted, and that a snapshot has yet to bring back.
+func (m *marks) awaitsParents(table *Table) bool {
+	own := slices.Index(m.Tables, m.of(table))
+	return own > 0 && slices.ContainsFunc(m.Tables[:own], func(t *markedTable) bool { return t.Swept })
+}
+
+// await notes that the beginning of a table's snapshot waits for other changes. That snapshot makes an unfinished one obsolete.
+func (m *marks) await(ctx context.Context, table *Table) error {
+	unfinished := m.of(table)
+	if isAwaited := unfinished != nil && unfinished.ID == ""; isAwaited {
+		return nil
+	}
+	if err := m.forget(ctx, unfinished); err != nil {
+		return err
+	}
+	m.Tables, m.isChanged = append(m.Tables, &markedTable{Name: table.name}), true
+	return nil
+}
+
 // begin starts the marking of a table, in place of an unfinished one.
 func (m *marks) begin(ctx context.Context, c *Change) error {
 	if err := m.forget(ctx, m.of(c.Table)); err != nil {
@@ -124,8 +143,10 @@ func (m *marks) mark(changes []*Change, isWritten bool) {
 // failed, and the marking continues until then. changes may have nil, and earlier has the unwritten changes of former batches.
 func (m *marks) finish(ctx context.Context, changes, earlier []*Change, failed gstorm.TupleErrors) error {
 	for i, c := range changes {
-		if isAwaited := c != nil && c.beginsMarks() && failed[i] != nil; isAwaited && m.of(c.Table) == nil {
-			m.Tables, m.isChanged = append(m.Tables, &markedTable{Name: c.Table.name}), true
+		if c != nil && c.beginsMarks() && failed[i] != nil {
+			if err := m.await(ctx, c.Table); err != nil {
+				return err
+			}
 		}
 		if c == nil || !c.isSweep() {
 			continue

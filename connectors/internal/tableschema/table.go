@@ -172,6 +172,15 @@ func (t *Table) HasNumbers(name string) bool { return t.hasScalars(name, integer
 // HasDates reports whether the table has a column with some name and a type of single dates.
 func (t *Table) HasDates(name string) bool { return t.hasScalars(name, date) }
 
+// Scale returns how many digits after the point a column keeps, if it has single decimals with such a limit.
+func (t *Table) Scale(name string) (scale int, isLimited bool) {
+	if !t.hasScalars(name, decimal) {
+		return 0, false
+	}
+	scale = t.Dialect.capacityOf(*t.Column(name)).scale
+	return scale, scale != unlimited
+}
+
 func (t *Table) hasScalars(name string, families ...family) bool {
 	column := t.Column(name)
 	if column == nil {
