@@ -251,6 +251,7 @@ func (r *rebuilding) addWatermark(id string) {
 	switch {
 	case flushes && (h.ended || r.hasReadAll(id) && h.holdsNoWindow()), h.ended && (r.onlyDelays(id) || r.keepsFlushedWindows(id)):
 		r.spec.Watermarks[id] = plan.EndOfInput
+	case !flushes && r.readsFilesAnew(id): // the former watermark stems from input that is replaced, which may have had a time far in the future
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark
 	default:
@@ -259,6 +260,14 @@ func (r *rebuilding) addWatermark(id string) {
 			r.withoutInput = append(r.withoutInput, id)
 		}
 	}
+}
+
+// readsFilesAnew reports whether all sources of a bolt are files that are read from their beginning, and not followed. Other sources can have
+// been idle, so that their former watermark has closed windows that their input alone would leave open.
+func (r *rebuilding) readsFilesAnew(id string) bool {
+	return !slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool {
+		return !r.version.Component(spout).EndsWithFiles() || !r.startsEmpty(spout)
+	})
 }
 
 // HasHadNoInput reports whether a bolt of the rebuild goes by event time, and has stored neither a watermark nor a window.

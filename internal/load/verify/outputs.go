@@ -33,6 +33,9 @@ func (v *verification) chooseOutputs() (err error) {
 		}
 		isChosen := v.Names == nil || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(v.Names, name) })
 		if known = append(known, names...); !isChosen {
+			if _, isKeyed := tables.SinkKey(&c.Component); isKeyed {
+				v.leftOut = append(v.leftOut, output)
+			}
 			continue
 		}
 		if output.NotCompared = v.obstacleOf(c, output); output.NotCompared == "" {

@@ -75,6 +75,23 @@ func (v *verification) shareDoubtOfBeginning() {
 	}
 }
 
+// doubtWithoutSiblings protects the extra rows of a table without times if only tables that were left out could show that their input is gone.
+func (v *verification) doubtWithoutSiblings() {
+	if v.accepts(consent.Deletes) || v.accepts(consent.Totals) {
+		return
+	}
+	for _, o := range v.report.Outputs {
+		i := slices.IndexFunc(v.leftOut, func(other *Output) bool { return v.shareSource(o, other) })
+		hasExtraRows := slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Extra > 0 })
+		isSettled := o.afterFirst != "" || o.mayLoseRows || v.capturedBefore(o.id) != nil
+		if i >= 0 && hasExtraRows && !isSettled {
+			o.mayLoseRows = true
+			o.Notes = append(o.Notes, fmt.Sprintf("no repair is offered, because its extra rows may stem from input that is gone, which a table such as %s can show: verify without --only%s",
+				v.leftOut[i].Name, v.wholeAdvice(o)))
+		}
+	}
+}
+
 func (v *verification) shareSource(a, b *Output) bool {
 	return slices.ContainsFunc(v.version.Components, func(c plan.Component) bool {
 		return c.Kind == gstorm.SpoutKind && v.leadsTo(c.ID, a.id) && v.leadsTo(c.ID, b.id)

@@ -21,7 +21,7 @@ const earlierRows = "rows from before a change of that table may be right as the
 
 // planRepair sets Report.Repair, and adds to each output that differs what the user has to know before.
 func (v *verification) planRepair() {
-	var rebuilt []*Output
+	var rebuilt, keyless []*Output
 	for _, output := range v.report.Outputs {
 		if !output.Differs() && !output.isRestored && !output.lacksTable {
 			continue
@@ -65,12 +65,15 @@ func (v *verification) planRepair() {
 			rebuilt = append(rebuilt, output)
 		}
 		if !isKeyed {
-			output.Notes = append(output.Notes, "the sink has no key, so empty its table before the repair, which appends all rows")
+			keyless = append(keyless, output)
 		}
 	}
 	if rebuilt = v.withEarliestRange(rebuilt); rebuilt != nil {
 		rebuilt = append(rebuilt, v.withSameCode(rebuilt)...)
 		v.rebuild(append(rebuilt, v.withEditedQuery(rebuilt)...))
+	}
+	for _, output := range keyless {
+		v.noteEmptying(output)
 	}
 	isContinuous := v.report.IsRunning || slices.ContainsFunc(v.version.Components, func(c plan.Component) bool {
 		return c.Kind == gstorm.SpoutKind && c.Config[gstorm.Positions] != true
@@ -78,6 +81,21 @@ func (v *verification) planRepair() {
 	if v.report.Repair != nil && !isContinuous && !v.hasEndedInput() {
 		v.report.Repair = append(v.report.Repair, "--catch-up")
 	}
+}
+
+// noteEmptying says what the repair of a sink without a key needs. Nobody is told to empty a table that the printed command would not fill.
+func (v *verification) noteEmptying(output *Output) {
+	const cause = "the sink has no key, so "
+	note := cause + "empty its table before the repair, which appends all rows"
+	switch {
+	case output.hasGaps:
+		note = cause + "a repair would have to replace all its rows. Do not empty its table before you have restored the input that is gone"
+	case v.isRefused || v.report.Repair == nil:
+		note = cause + "a repair appends all rows. Do not empty its table before verify prints one that is not refused"
+	case output.isRestored:
+		note = cause + "the repair does not start from this state. Create a savepoint of it, empty the table, and run the repair with a new --state and --from-savepoint"
+	}
+	output.Notes = append(output.Notes, note)
 }
 
 // keepGonePart keeps the repair from the rows that have input which is known to be gone.
@@ -232,12 +250,14 @@ func (v *verification) rebuild(outputs []*Output) {
 	}
 	for _, refusal := range p.Refusals {
 		if isDoubt := slices.ContainsFunc(p.Doubts(), func(d consent.Doubt) bool { return strings.HasPrefix(refusal, d.Text) }); !isDoubt {
+			v.isRefused = true
 			outputs[0].Notes = append(outputs[0].Notes, "the repair is refused until this is resolved: "+strings.Join(strings.Fields(refusal), " "))
 		}
 	}
 	var reasons consent.Set
 	for _, d := range p.Doubts() {
 		if losesInput(d) || !v.accepts(d.Reason) { // consent to compare is none to overwrite
+			v.isRefused = true
 			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
 			if d.Reason == consent.Lookups && !slices.Contains(outputs[0].Notes, earlierRows) && v.repairSince(outputs) == "" {
 				outputs[0].Notes = append(outputs[0].Notes, earlierRows)

@@ -68,6 +68,8 @@ type verification struct {
 	plan      *evolve.Plan
 	writes    *writes
 	report    Report
+	isRefused bool      // the repair does not start as it is printed
+	leftOut   []*Output // the sinks with a key that Names lacks
 }
 
 // Run compares the tables of a topology, which was loaded with whole queries. A table that can't be compared is a part of the report, and no error.
@@ -115,6 +117,7 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 		if err == nil {
 			v.noteTotalsOfCode()
 			v.shareDoubtOfBeginning()
+			v.doubtWithoutSiblings()
 			v.noteRestoredNeighbours()
 			v.report.IsRunning = disk.IsInUse(dir)
 			v.planRepair()
