@@ -18,7 +18,8 @@ const costsFile = "bench/guard/costs.json"
 const tolerance = 1.15
 
 // slack is how much a measure may differ in addition. Timing decides the sizes of batches and buffers, which shows in small values.
-var slack = map[string]float64{allocations: 0.3, allocatedBytes: 100, messages: 0.01}
+// It also decides how many tuples the early checkpoint carries.
+var slack = map[string]float64{allocations: 0.3, allocatedBytes: 100, messages: 0.01, checkpointBytes: 150_000}
 
 // objectGrowth is by how many objects per row Ruby may grow at most. That count hardly varies, so one more object shows among twenty.
 const objectGrowth = 0.75

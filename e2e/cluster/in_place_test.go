@@ -54,10 +54,14 @@ func TestAWorkerReadsItsStateInPlace(t *testing.T) {
 		found, _ := filepath.Glob(filepath.Join(c.Agents[agent].Data, "state", "visits-*[0-9]", "*.table"))
 		return found
 	}
-	readsInPlace := func() int { return strings.Count(c.Must("logs", "visits", "-n", "10000"), "the state is read in place") }
+	readsInPlace := func() int {
+		return strings.Count(c.Must("logs", "visits", "-n", "10000"), "the state is read in place")
+	}
 
 	c.Must("submit", script)
-	own := func() int { return slices.IndexFunc(c.Agents, func(a *harness.Agent) bool { return len(a.Workers()) > 0 }) }
+	own := func() int {
+		return slices.IndexFunc(c.Agents, func(a *harness.Agent) bool { return len(a.Workers()) > 0 })
+	}
 	killWorker := func() { check(syscall.Kill(c.Agents[own()].Workers()[0], syscall.SIGKILL)) }
 	for visitAll(); len(tablesOf(own())) == 0; {
 		visitAll()

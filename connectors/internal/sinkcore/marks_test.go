@@ -24,7 +24,7 @@ func sweptFamily() (parent, child *Table, m *marks) {
 func TestANewKeyDoesNotHoldBackTheSnapshotOfItsParent(t *testing.T) {
 	parent, child, m := sweptFamily()
 	changes := []*Change{
-		{Table: child, Row: broker.Row{Operation: broker.Update, Rekeyed: true, Key: []any{1}, Columns: []string{"id", "parent", "value"}, Values: []any{2, 7, 0}}},
+		{Table: child, Row: broker.Row{Operation: broker.Update, Rekeyed: true, Key: []any{1}, Columns: []string{"id", "parent", "value", "place"}, Values: []any{2, 7, 0, 1}}},
 		{Table: parent, Row: broker.Row{Operation: broker.Insert, Key: []any{7}, Columns: []string{"id", "value"}, Values: []any{7, 0}}},
 	}
 	for _, c := range changes {
