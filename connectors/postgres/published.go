@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -109,7 +110,26 @@ func (c *changes) fieldFor(table *relation, column string, m *pglogrepl.Relation
 			return a.Name
 		}
 	}
-	return column
+	return cmp.Or(c.renamedBack(table, column, m), column)
+}
+
+// renamedBack returns the field of a column that has had another name only for a while, as when a migration was rolled back; "": it is none.
+// Changes have all columns that existed then, so the only name that no shape has had stands for the only such column that they lack.
+func (c *changes) renamedBack(table *relation, column string, m *pglogrepl.RelationMessage) string {
+	s := c.source.shape(table)
+	unknown := slices.DeleteFunc(slices.Clone(m.Columns), func(sent *pglogrepl.RelationMessageColumn) bool { return s.column(sent.Name) != nil })
+	lacked := slices.DeleteFunc(slices.Clone(s.Columns), func(a attribute) bool {
+		isSent := slices.ContainsFunc(m.Columns, func(sent *pglogrepl.RelationMessageColumn) bool { return sent.Name == a.Name })
+		return isSent || a.Dropped || a.Generated || c.begun.FinalLSN <= a.Since
+	})
+	mayListColumns := c.foreign
+	if mayListColumns || len(unknown) != 1 || len(lacked) != 1 {
+		return ""
+	}
+	if unknown[0].Name != column || unknown[0].DataType != lacked[0].Type || !c.emits(lacked[0].Name) {
+		return ""
+	}
+	return lacked[0].Name
 }
 
 // isConvertedLater reports whether changes have a column with a type that their copies no longer have. These could refuse its values, and

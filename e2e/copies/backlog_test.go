@@ -68,8 +68,9 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 			statements: "SET binlog_format = STATEMENT; UPDATE orders SET quantity = 4 WHERE id = 3; SET binlog_format = ROW",
 		},
 		{
-			name: "a column that had another name", kind: postgres, isRequested: true, want: all + " 3:3:4",
-			statements: "ALTER TABLE orders RENAME quantity TO amount; UPDATE orders SET amount = 4 WHERE id = 3; ALTER TABLE orders RENAME amount TO quantity",
+			name: "a column that had another name", kind: postgres, want: all + " 3:3:4 3:4:3",
+			statements: "ALTER TABLE orders RENAME quantity TO amount; UPDATE orders SET amount = 4 WHERE id = 3; UPDATE orders SET amount = 3 WHERE id = 3; " +
+				"ALTER TABLE orders RENAME amount TO quantity",
 		},
 		{
 			name: "a conversion", kind: postgres, warning: "a migration has changed values", want: all,
@@ -141,6 +142,32 @@ func TestACopyThatIsRenamedWithItsSourceGetsTheUnreadDeletes(t *testing.T) {
 			if report, err := s.copy.verify(); err != nil {
 				t.Errorf("verify: %v\n%s", err, report)
 			}
+		})
+	}
+}
+
+func TestUnwrittenChangesOfARenamedTableHoldNothingBack(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	for _, kind := range []string{postgres, mysql} {
+		t.Run(kind, func(t *testing.T) {
+			server := startServer(t, kind)
+			s := newShop(t, server, server)
+			s.start(true)
+			s.until(s.difference)
+			s.run(s.target, "ALTER TABLE orders ADD CONSTRAINT few CHECK (quantity < 100)")
+			s.run(s.source, "UPDATE orders SET quantity = 100 WHERE id = 1")
+			s.untilLogged("which the sink retries")
+			must(t, s.copy.cmd.Process.Kill())
+			<-s.copy.ended
+			s.run(s.source, "ALTER TABLE orders RENAME TO sales; UPDATE customers SET city = 'Riga'")
+			s.run(s.target, "ALTER TABLE orders DROP CONSTRAINT few; ALTER TABLE orders RENAME TO sales")
+			job, err := os.ReadFile(s.copy.file)
+			must(t, err)
+			must(t, os.WriteFile(s.copy.file, []byte(strings.Replace(string(job), "[orders,", "[sales,", 1)), 0o600))
+			s.copy.start(false)
+			s.untilLogged("the unwritten changes of a table are skipped")
+			s.untilEqual("SELECT CONCAT(id, ' ', quantity) FROM sales")
+			s.untilEqual("SELECT city FROM customers")
 		})
 	}
 }

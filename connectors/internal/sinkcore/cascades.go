@@ -44,6 +44,11 @@ func (s *Changes) childrenOf(ctx context.Context, parent *Table) (children []chi
 	}
 	for _, key := range source.Children {
 		name := strings.ReplaceAll(s.name, placeholder, key.Table)
+		if isRetired, err := s.isRetired(ctx, name); err != nil {
+			return nil, err
+		} else if isRetired {
+			continue
+		}
 		table, err := s.table(ctx, name)
 		if err != nil {
 			return nil, s.explainMissing(name, err)

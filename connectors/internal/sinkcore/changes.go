@@ -47,13 +47,15 @@ type Changes struct {
 	tables       map[string]*Table
 	earlier      []*gstorm.Tuple
 	patience     patience
-	sources      *sources // nil: the sink follows no definitions
-	marks        *marks   // of the current transaction; nil: the sink marks no rows
+	sources      *sources        // nil: the sink follows no definitions
+	marks        *marks          // of the current transaction; nil: the sink marks no rows
+	captured     []string        // see SetCapturedTables; nil: the sink is no copy
+	retired      map[string]bool // the names for which isRetired holds
 }
 
 // NewChanges returns the changes of a sink with some options.
 func NewChanges(v catalog.Values, describe Describe) *Changes {
-	return &Changes{values: v, name: v.Text("table"), several: SeveralTables(v), describe: describe, tables: map[string]*Table{}}
+	return &Changes{values: v, name: v.Text("table"), several: SeveralTables(v), describe: describe, tables: map[string]*Table{}, retired: map[string]bool{}}
 }
 
 // Kind implements sinkorder.Sink.
@@ -233,7 +235,7 @@ func (s *Changes) checkColumns(changes []*Change) error {
 	return nil
 }
 
-// read returns the change of each tuple; nil for those in failed, and for definitions.
+// read returns the change of each tuple; nil for those in failed, for definitions, and for those of retired tables.
 func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*Change, failed gstorm.TupleErrors, err error) {
 	store := make([]Change, len(tuples))
 	changes, failed = make([]*Change, len(tuples)), gstorm.TupleErrors{}
@@ -245,6 +247,11 @@ func (s *Changes) read(ctx context.Context, tuples []*gstorm.Tuple) (changes []*
 		name, invalid := s.nameOf(t)
 		c := &store[i]
 		if invalid == nil {
+			if isRetired, err := s.isRetired(ctx, name); err != nil {
+				return nil, nil, err
+			} else if isRetired {
+				continue
+			}
 			if c.Table, err = s.table(ctx, name); err != nil {
 				return nil, nil, s.explainMissing(name, err)
 			}

@@ -133,6 +133,11 @@ type migration struct {
 // planMigrations returns the migrations of a batch. It is called in its transaction.
 func (w *databaseWriter) planMigrations(ctx context.Context, announced []announcement) (all []migration, err error) {
 	for _, a := range announced {
+		if isRetired, err := w.changes.isRetired(ctx, a.name); err != nil {
+			return nil, err
+		} else if isRetired {
+			continue
+		}
 		m := migration{name: a.name}
 		if m.previous, err = w.changes.sources.of(ctx, a.name); err != nil {
 			return nil, err

@@ -58,6 +58,11 @@ func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writer
 		w.outbox.ExpectCorrection()
 	}
 	w.outbox.ExpectSnapshots(b.Env.Plan.SnapshotsFor(b.Component))
+	if copied, is := writer.(sinkorder.Copy); is {
+		if spout := b.Env.Plan.CopiedSpout(b.Component); spout != nil {
+			copied.SetCapturedTables(spout.CapturedTables())
+		}
+	}
 	b.opened = w.compareAtStart
 	b.ConvertRuns()
 	b.Memory.Outbox, b.interruptible, b.AnswersAtOnce = w.outbox, false, true

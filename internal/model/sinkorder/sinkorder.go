@@ -61,3 +61,9 @@ func Failure(err error) error {
 	}
 	return failed
 }
+
+// Copy is a Sink that can apply the changes of captured tables.
+type Copy interface {
+	// SetCapturedTables is called before Open, if the sink gets the changes of one spout as they are. listed is that spout's option tables.
+	SetCapturedTables(listed []string)
+}
