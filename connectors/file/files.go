@@ -41,6 +41,7 @@ type files struct {
 	missing    error    // about a pattern without files, unless an earlier run has read some
 	all        []string // the files of all tasks, sorted
 	names      []string // of this task, sorted
+	postponed  []string // that this run leaves out, sorted
 	order      *merge.Order
 	opener     func(name string) (*tail, error) // opens a file at its offset; nil without an error: the file is skipped
 	paused     map[string]*tail                 // files that wait for their next turn
@@ -83,7 +84,10 @@ func (f *files) Open(_ context.Context, task *gstorm.TaskContext) error {
 	}
 	warnOfOtherCase(task, f.patterns)
 	slices.Sort(f.names)
-	f.all = slices.Compact(f.names)
+	f.all = slices.DeleteFunc(slices.Compact(f.names), func(name string) bool {
+		_, isPostponed := slices.BinarySearch(f.postponed, name)
+		return isPostponed
+	})
 	f.task, f.uncounted, f.limits = task, f.limits, f.limits.Counted(task)
 	f.opener, f.paused, f.read = f.open, map[string]*tail{}, map[string]json.RawMessage{}
 	f.divide(f.all)

@@ -67,6 +67,13 @@ func (s *spout) Replay(of history.Range) (err error) {
 	return nil
 }
 
+// Postpone implements history.Postponer.
+func (s *spout) Postpone(names []string) {
+	if live, is := s.source.(*files); is {
+		live.postponed = slices.Sorted(slices.Values(names))
+	}
+}
+
 // Survey implements history.Source.
 func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Extent, error) {
 	r := s.replayed
@@ -77,7 +84,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	}
 	removed, counted := r.clauses(), slices.Clone(r.missing) // dropGone adds files that are listed below
 	lost := r.dropGone(&search)
-	extent := history.Extent{Missing: r.clauses(), Removed: removed}
+	extent := history.Extent{Missing: r.clauses(), Removed: removed, KnowsUnread: !r.follows}
 	intact := map[fileID]bool{}
 	var left, renamed []*pastFile
 	for _, label := range slices.Sorted(maps.Keys(r.past)) {
@@ -114,7 +121,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	}
 	for _, e := range others {
 		if isNew := e.matched && r.cut[e.name] == nil && e.info.Size() > 0; isNew && !r.follows {
-			extent.Unread = append(extent.Unread, e.name)
+			extent.Unread, extent.New = append(extent.Unread, e.name), append(extent.New, e.name)
 		}
 	}
 	holes := holesAmong(gone, left)

@@ -53,6 +53,9 @@ func newNativeSpout(t *task.Task, loop *task.SpoutLoop, spout gstorm.Spout) *nat
 	if counter, ok := spout.(checkpointCounter); ok && t.Env.Checkpoints != nil {
 		counter.CountCheckpoints(t.Env.Checkpoints.Counts)
 	}
+	if postponer, ok := spout.(history.Postponer); ok && t.Env.Plan.Rebuild.PostponesFiles() {
+		postponer.Postpone(t.Env.Plan.Rebuild.Postponed[t.Component.ID])
+	}
 	loop.Time.SetSource(spout)
 	s.prepareReloader()
 	s.keepTransactions()

@@ -28,7 +28,7 @@ import (
 const interval = 10 * time.Millisecond
 
 // ErrResume ends a run whose rebuild has closed all windows, as the former version had at the end of its input, and that has more input. A
-// watermark can't go back within a run.
+// watermark can't go back within a run. It also ends a run that has postponed files.
 var ErrResume = fmt.Errorf("the rebuild has reached the former end of the input, and the next run continues after it: %w", commit.ErrAnew)
 
 // Rebuild is one worker's part of a rebuild. The worker with the hidden tasks leads: it changes the phase, and tells the others. The methods that
@@ -177,11 +177,14 @@ func (r *Rebuild) lead(ctx context.Context) {
 
 // catchUp has the buffers release their tuples, and reports whether all are handled.
 func (r *Rebuild) catchUp(ctx context.Context) bool {
+	if r.plan.PostponesFiles() {
+		r.resume(ctx)
+		return false
+	}
 	if r.hasEndedTime() {
 		ended := r.inputHasEnded() // first, because then no more tuples come
 		if r.env.CatchUp || slices.ContainsFunc(r.buffers, func(b *buffer) bool { return b.tuples.Load() > 0 }) {
-			r.env.Checkpoints.Await(ctx)
-			r.env.Fail(ErrResume)
+			r.resume(ctx)
 			return false
 		}
 		if !ended {
@@ -198,6 +201,12 @@ func (r *Rebuild) catchUp(ctx context.Context) bool {
 		released = released && b.released()
 	}
 	return released
+}
+
+// resume ends the run with ErrResume, once a checkpoint has the phase.
+func (r *Rebuild) resume(ctx context.Context) {
+	r.env.Checkpoints.Await(ctx)
+	r.env.Fail(ErrResume)
 }
 
 // hasEndedTime reports whether this run has given a bolt of the branch the end of time.

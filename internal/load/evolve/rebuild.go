@@ -292,6 +292,7 @@ func (r *rebuilding) begin() {
 	for _, id := range slices.Concat(r.spec.Branch, r.spec.Copies) {
 		r.check(id)
 		r.noteResetFiles(id)
+		r.noteRangedResets(id)
 		r.checkLetters(id)
 		r.addWatermark(id)
 	}

@@ -60,6 +60,9 @@ func areBack(s Surveyor, spout string, l *history.LostFiles) bool {
 type resetFiles struct {
 	read history.Range
 	lost *history.LostFiles // at earlier resets
+
+	extent  history.Extent // of read; Survey sets it
+	areBack bool           // the files of lost were restored
 }
 
 // noteResetFiles notes what the spouts of files before a rebuilt bolt had read, if they start over with the same path. A table needs only its
@@ -76,7 +79,7 @@ func (r *rebuilding) noteResetFiles(id string) {
 			if r.resetFiles == nil {
 				r.resetFiles = map[string]*resetFiles{}
 			}
-			r.resetFiles[spout] = &resetFiles{r.rangeOf(spout, false), o.Lost}
+			r.resetFiles[spout] = &resetFiles{read: r.rangeOf(spout, false), lost: o.Lost}
 		}
 	}
 }
@@ -86,7 +89,8 @@ func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
 	reset := p.resetFiles[spout]
 	extent, _ := s.Extent(spout, reset.read) // the spout reports an error when it reads
 	earlier, clauses := reset.lost, extent.Removed
-	if earlier != nil && areBack(s, spout, earlier) {
+	reset.extent, reset.areBack = extent, earlier != nil && areBack(s, spout, earlier)
+	if reset.areBack {
 		earlier = nil
 	}
 	if earlier != nil {
@@ -154,6 +158,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {
 		p.surveyReset(s, spout, &missing)
 	}
+	p.postponeUnread()
 	if p.written > 0 { // rows can be ahead of their time
 		missing.present = min(cmp.Or(missing.present, p.written), p.written)
 	}
@@ -304,7 +309,10 @@ func (p *Plan) guardAgainst(missing gaps) {
 			time.UnixMilli(missing.written).Add(-missing.reach).UTC().Format(time.RFC3339), p.safeSince)
 	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
 	case canLimit && missing.until > 0 && p.lacksOpenRows(missing.until, missing):
-		advice = ". No --since avoids that, because rows that are still open have lost input: restore it, or leave their table out of the rebuild"
+		advice = ". No --since avoids that, because rows that are still open have lost input: restore it"
+		if len(p.resetFiles) == 0 { // after a reset, a table that is left out counts its rows again
+			advice += ", or leave their table out of the rebuild"
+		}
 	case canLimit && missing.until > 0:
 		p.safeSince = p.firstSince(missing.until)
 		advice = ". --since " + p.safeSince + ", or a later time, leaves the rows before it as they are"
@@ -347,15 +355,12 @@ func describeOverlap(output string, r *timerange.Range, missing gaps) string {
 }
 
 // firstSince returns the earliest --since whose rows have no input up to a time. All results have a time.
-func (p *Plan) firstSince(goneUntil int64) (since string) {
-	latest := int64(timerange.Beginning)
-	for _, r := range p.results {
-		first := r.time.FirstAfter(goneUntil).Value
-		if at, _ := timerange.TimeOf(first); at > latest { // it is a time
-			latest, since = at, first
-		}
+func (p *Plan) firstSince(goneUntil int64) string {
+	columns := make([]timerange.Column, len(p.results))
+	for i, r := range p.results {
+		columns[i] = *r.time
 	}
-	return since
+	return timerange.FirstSince(columns, goneUntil)
 }
 
 // lacksOpenRows reports whether gaps up to a time reach into a period that still gets input. All results have a time.
@@ -576,12 +581,13 @@ func describeOffer(s Surveyor, ranges map[string]history.Range) string {
 
 // rebuildPlan is the part of a Plan that is about a rebuild.
 type rebuildPlan struct {
-	rebuild    *plan.Rebuild // nil: there is none
-	begins     bool          // otherwise it resumes
-	phase      plan.Phase    // of the rebuild that the checkpoint has
-	dropped    []string      // the branch of an abandoned replay, whose carried tuples are history
-	offers     map[string]map[string]history.Range
-	resetFiles map[string]*resetFiles // see noteResetFiles
+	rebuild      *plan.Rebuild // nil: there is none
+	begins       bool          // otherwise it resumes
+	phase        plan.Phase    // of the rebuild that the checkpoint has
+	dropped      []string      // the branch of an abandoned replay, whose carried tuples are history
+	offers       map[string]map[string]history.Range
+	resetFiles   map[string]*resetFiles // see noteResetFiles
+	rangedResets []string               // see noteRangedResets
 
 	written  int64                     // see Inventory.written
 	repairs  map[string]string         // plan.Plan.RepairFlags of each spout

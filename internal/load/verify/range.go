@@ -17,7 +17,7 @@ import (
 // This file says which rows of a table were left out of its comparison or repair, because of their times.
 
 // sinceAfterGap is the advice if nobody knows until when input is gone.
-const sinceAfterGap = "verify with a --since after the last row of the input that is gone"
+const sinceAfterGap = "verify with a --since at least a day after the last row of the input that is gone"
 
 // noteBeginning protects the rows of a table whose input may be gone, by the earliest time of its result.
 //

@@ -44,8 +44,10 @@ type Extent struct {
 	Removed []string
 	// Lost describes these files, and Expired those among them that are no holes; nil: there are none.
 	Lost, Expired *LostFiles
-	// Unread has the files with lines after the range, if the source is not followed.
-	Unread []string
+	// Unread has the files with lines after the range, and New those among them that the range lacks altogether. Only a Postponer that follows
+	// no files has them, which KnowsUnread says.
+	Unread, New []string
+	KnowsUnread bool
 	// Snapshot says that the source has the current rows of a table in place of its changes.
 	Snapshot bool
 	// HasRead reports whether a spout with some offsets has emitted all changes before the survey; nil: the source has no such changes.
@@ -78,6 +80,12 @@ type Source interface {
 	Survey(ctx context.Context, task *gstorm.TaskContext) (Extent, error)
 	// Replayed returns which fraction of the range has been emitted, also by earlier runs; -1: unknown. It is called between calls of Next.
 	Replayed() float64
+}
+
+// Postponer is a built-in spout that can leave out files for a run.
+type Postponer interface {
+	// Postpone is called before Open, with the files of an Extent.New.
+	Postpone(files []string)
 }
 
 // Pruner is a built-in sink that upserts, and can delete the rows of its target that a result no longer has.

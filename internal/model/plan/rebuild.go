@@ -23,6 +23,10 @@ type Rebuild struct {
 	Exits   []Exit            `json:"exits,omitempty"`
 	// Watermarks has for bolts of Branch and Copies how far the former version had emitted, in ms since 1970, or EndOfInput.
 	Watermarks map[string]int64 `json:"watermarks,omitempty"`
+	// Anew has the bolts of Watermarks whose input is read anew. Their watermarks follow that input, and the former ones are only limits.
+	Anew []string `json:"anew,omitempty"`
+	// Postponed has by spout the files that it leaves out until the sinks are corrected. The former version had not read them.
+	Postponed map[string][]string `json:"postponed,omitempty"`
 	// Digests tell for each bolt of Branch whether it, or a neighbour, was edited since.
 	Digests map[string]string `json:"digests"`
 	// Supersedes says that the results will include the tuples of the branch's earlier dead letters.
@@ -34,6 +38,11 @@ type Rebuild struct {
 	Compares bool `json:"-"`
 
 	Progress Progress `json:"-"` // as of the last checkpoint
+}
+
+// PostponesFiles reports whether a run from the last checkpoint leaves out the files of Postponed. It is false for nil.
+func (r *Rebuild) PostponesFiles() bool {
+	return r != nil && len(r.Postponed) > 0 && r.Progress.Phase < CatchingUp
 }
 
 // The watermarks of a bolt before its first tuple, and when its sources have finished.

@@ -2,6 +2,7 @@ package timerange
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/internal/model/history"
@@ -32,6 +33,30 @@ func (c Column) FirstAfter(goneUntil int64) *history.Bound {
 		begun = goneUntil
 	}
 	return c.After(begun)
+}
+
+// FirstSince returns the earliest --since whose range begins after a time in each of some columns. Each column reads a date in its own zone.
+func FirstSince(columns []Column, goneUntil int64) string {
+	since := latestFirstAfter(columns, goneUntil)
+	beginsTooEarly := func(c Column) bool {
+		r, err := c.Since(since)
+		return err == nil && r.Begun <= goneUntil
+	}
+	if slices.ContainsFunc(columns, beginsTooEarly) {
+		return latestFirstAfter(columns, goneUntil+MostEast.Milliseconds())
+	}
+	return since
+}
+
+func latestFirstAfter(columns []Column, goneUntil int64) (since string) {
+	latest := int64(Beginning)
+	for _, c := range columns {
+		first := c.FirstAfter(goneUntil).Value
+		if at, _ := TimeOf(first); at > latest { // it is a time
+			latest, since = at, first
+		}
+	}
+	return since
 }
 
 // Floor protects the rows that a rebuild has left before its range. Their state was computed again too, so a late row makes another result

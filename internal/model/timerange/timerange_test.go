@@ -59,3 +59,13 @@ func TestRowsOfFirstDaysAreThoseOfWeeksOrMonths(t *testing.T) {
 		}
 	}
 }
+
+func TestASuggestedSinceIsAfterTheGapInEachZone(t *testing.T) {
+	gone := time.Date(2025, 12, 31, 23, 15, 0, 0, time.UTC).UnixMilli()
+	days, times := Column{Field: "day", IsDate: true}, Column{Field: "at", Zone: "Europe/Berlin"}
+	for want, columns := range map[string][]Column{"2026-01-01": {days}, "2026-01-02": {days, times}} {
+		if got := FirstSince(columns, gone); got != want {
+			t.Errorf("%v: got %s, want %s", columns, got, want)
+		}
+	}
+}
