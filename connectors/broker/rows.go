@@ -90,11 +90,13 @@ func (r *Row) readChange(key []string, t *gstorm.Tuple) error {
 	all := slices.DeleteFunc(slices.Clone(t.Source.Fields), func(name string) bool { return slices.Contains(ChangeFields, name) })
 	if inValue(t.Source.Fields, key) {
 		row, _ = row["value"].(map[string]any)
-		all = slices.Sorted(maps.Keys(row))
+		all = slices.AppendSeq(make([]string, 0, len(row)), maps.Keys(row))
+		slices.Sort(all)
 	}
 	if len(r.Columns) > 0 {
 		all, r.Columns = r.Columns, nil
 	}
+	r.Columns, r.Values = slices.Grow(r.Columns, len(all)), slices.Grow(r.Values, len(all))
 	for _, name := range all {
 		if r.Operation == Insert && slices.Contains(unchanged, any(name)) { // Debezium sends a change of the key as a delete and an insert
 			return fmt.Errorf("the insert lacks the value of %q, as after a change of the key: give the table REPLICA IDENTITY FULL, and update the row in the source", name)

@@ -71,6 +71,7 @@ func (p *published) record(row, old *pglogrepl.TupleData) (r record) {
 	if row == nil {
 		return r
 	}
+	r.columns, r.values = make([]column, 0, len(row.Columns)), make([][]byte, 0, len(row.Columns))
 	for i, sent := range row.Columns {
 		if p.columns[i].omitted {
 			continue

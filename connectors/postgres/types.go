@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -31,8 +30,17 @@ type dataType struct {
 	attributes []column  // nil: it is no composite type
 }
 
-// wholeHours matches the offset of a time zone without minutes.
-var wholeHours = regexp.MustCompile(`(:\d\d(?:\.\d+)?[+-]\d\d)( BC)?$`)
+// isoTime returns the server's text of a timestamp as in ISO 8601. The server leaves out the minutes of an offset of whole hours.
+func isoTime(text string) string {
+	text, isBC := strings.CutSuffix(strings.Replace(text, " ", "T", 1), " BC")
+	if sign := len(text) - len("+00"); sign > 0 && (text[sign] == '+' || text[sign] == '-') {
+		text += ":00"
+	}
+	if isBC {
+		text += " BC"
+	}
+	return text
+}
 
 // appendJSON appends a value that the server has written with DateStyle ISO, as row_to_json would write it. tags is convert.TagOption.
 func (t *dataType) appendJSON(dst []byte, text string, tags bool) []byte {
@@ -55,7 +63,7 @@ func (t *dataType) appendJSON(dst []byte, text string, tags bool) []byte {
 			return append(dst, text...)
 		}
 	case pgtype.TimestampOID, pgtype.TimestamptzOID:
-		text = wholeHours.ReplaceAllString(strings.Replace(text, " ", "T", 1), "$1:00$2")
+		text = isoTime(text)
 	}
 	return jsontext.AppendString(dst, text)
 }
