@@ -353,7 +353,7 @@ func testFields(t *testing.T, s connectortest.Server) {
 	j.start(nil)
 	j.emits("insert t 3", "insert t 4")
 	j.stop()
-	j.sql("ALTER TABLE t RENAME v TO u; ALTER TABLE t RENAME k TO m; INSERT INTO t VALUES (5); ALTER TABLE t RENAME u TO v; ALTER TABLE t RENAME m TO k")
+	j.sql("ALTER TABLE t RENAME v TO u; ALTER TABLE t RENAME k TO l; INSERT INTO t VALUES (5); ALTER TABLE t RENAME u TO v; ALTER TABLE t RENAME l TO k")
 	j.stops("changes lack the column v")
 }
 
