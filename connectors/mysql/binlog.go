@@ -68,7 +68,7 @@ func nameIn(m *replication.TableMapEvent) tableName {
 
 func (c *changes) tableOf(m *replication.TableMapEvent) *table {
 	name := nameIn(m)
-	if name == c.formerName && c.readsBacklog() {
+	if hadName := name == c.formerName || name == c.passingName; hadName && c.readsBacklog() {
 		return c.tables[0]
 	}
 	return c.table(name)

@@ -27,6 +27,9 @@ func (c *changes) readStatement(ctx context.Context, query *replication.QueryEve
 	case e.verb == rollsBack && c.log.changed:
 		return c.lose(nil, "changes that were emitted are rolled back, in a transaction that also changed a table without transactions")
 	}
+	if err := c.notePassingName(ctx, e); err != nil {
+		return err
+	}
 	for _, t := range c.affected(e) {
 		copied, err := c.inSnapshot(ctx, t, c.log.position, record{})
 		if copied {
@@ -124,20 +127,6 @@ func (types columnTypes) after(earlier columnTypes) columnTypes {
 		types[name] = cmp.Or(types[name], dropped)
 	}
 	return types
-}
-
-// resemble reports whether some earlier types can be those of the table that has now: it has only gained or only lost columns since.
-func (types columnTypes) resemble(now columnTypes) bool {
-	had, common := 0, 0
-	for name, declared := range types {
-		if declared == dropped {
-			continue
-		}
-		if had++; now[name] != "" {
-			common++
-		}
-	}
-	return common > 0 && (common == had || common == len(now))
 }
 
 // alter notes the new types of a table, and reports values that have changed without a change of their rows.

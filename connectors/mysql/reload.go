@@ -51,9 +51,9 @@ func (c *changes) readsBacklog() bool {
 	return c.sent.Source != nil && len(c.sent.Source.Reloads) > 0 && c.sent.Source.Reloads.ReadsAllBacklogs(c.tableNames())
 }
 
-// renamedTables returns the tables that are new to the spout, and have the columns of one that it has read before and that is gone.
-// A copy may have their rows.
-func (c *changes) renamedTables(ctx context.Context, source sourceState) (renamed []*table, _ error) {
+// renamedTables returns the tables that are new to the spout, if one that it has read before is gone. A copy may have their rows.
+// Their columns prove nothing, because the same deploy can have changed them, and a needless sweep deletes no row that the source has.
+func (c *changes) renamedTables(ctx context.Context, source sourceState) ([]*table, error) {
 	for _, former := range source.Scope.Tables {
 		if slices.Contains(c.values.Texts("tables"), former) {
 			continue
@@ -62,15 +62,28 @@ func (c *changes) renamedTables(ctx context.Context, source sourceState) (rename
 		if err != nil {
 			return nil, err
 		}
-		for _, t := range c.tables {
-			isNew := source.Columns[t.String()] == nil
-			maySweepUnasked := capture.PolicyOf(c.task, c.values).Automatic && c.maySweep(t)
-			if isNew && maySweepUnasked && source.Columns[gone.String()].resemble(typesOf(t)) {
-				renamed = append(renamed, t)
-			}
+		if gone.name != "" && capture.PolicyOf(c.task, c.values).Automatic {
+			return slices.DeleteFunc(slices.Clone(c.tables), func(t *table) bool { return source.Columns[t.String()] != nil || !c.maySweep(t) }), nil
 		}
 	}
-	return renamed, nil
+	return nil, nil
+}
+
+// notePassingName sets passingName after a statement that renames the only table. A swap, which names more than two tables, leaves none.
+func (c *changes) notePassingName(ctx context.Context, e effect) (err error) {
+	isOwn := func(name tableName) bool {
+		return c.table(name) != nil || name == c.formerName || name == c.passingName
+	}
+	if e.how != renamed || len(c.tables) != 1 || !slices.ContainsFunc(e.tables, isOwn) {
+		return nil
+	}
+	names := slices.DeleteFunc(slices.Clone(e.tables), func(name tableName) bool { return strings.EqualFold(name.name, "TO") })
+	if len(names) != 2 || !isOwn(names[0]) {
+		c.passingName = tableName{}
+		return nil
+	}
+	c.passingName, err = c.ifGone(ctx, names[1])
+	return err
 }
 
 // nameIfGone returns the table that the option tables had under a name, if that no longer exists; otherwise the zero value.
@@ -78,7 +91,11 @@ func (c *changes) nameIfGone(ctx context.Context, former string) (tableName, err
 	if former == "" {
 		return tableName{}, nil
 	}
-	name := c.db.nameOf(former)
+	return c.ifGone(ctx, c.db.nameOf(former))
+}
+
+// ifGone returns a name if no table has it; otherwise the zero value.
+func (c *changes) ifGone(ctx context.Context, name tableName) (tableName, error) {
 	exists, err := c.db.one(ctx, "SELECT 1 FROM information_schema.TABLES"+name.where("TABLE_SCHEMA")+" AND TABLE_TYPE = 'BASE TABLE'")
 	if exists != nil || err != nil {
 		return tableName{}, err

@@ -73,6 +73,14 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 				"ALTER TABLE orders RENAME amount TO quantity",
 		},
 		{
+			name: "a rename that is rolled back", want: all + " 3:3:4 3:4:3",
+			statements: "ALTER TABLE orders RENAME TO sales; UPDATE sales SET quantity = 4 WHERE id = 3; UPDATE sales SET quantity = 3 WHERE id = 3; ALTER TABLE sales RENAME TO orders",
+		},
+		{
+			name: "two renames", kind: mysql, table: "sales", want: all + " 3:3:4 3:4:3",
+			statements: "RENAME TABLE orders TO typo; UPDATE typo SET quantity = 4 WHERE id = 3; UPDATE typo SET quantity = 3 WHERE id = 3; RENAME TABLE typo TO sales",
+		},
+		{
 			name: "a conversion", kind: postgres, warning: "a migration has changed values", want: all,
 			statements: "ALTER TABLE orders ALTER quantity TYPE bigint USING quantity * 100",
 		},
@@ -132,7 +140,8 @@ func TestACopyThatIsRenamedWithItsSourceGetsTheUnreadDeletes(t *testing.T) {
 			s.until(s.difference)
 			must(t, s.copy.cmd.Process.Signal(os.Interrupt))
 			<-s.copy.ended
-			s.run(s.source, "DELETE FROM orders WHERE id = 1; ALTER TABLE orders RENAME TO sales; DELETE FROM sales WHERE id = 2")
+			s.run(s.source, "DELETE FROM orders WHERE id = 1; ALTER TABLE orders RENAME TO sales; DELETE FROM sales WHERE id = 2; "+
+				"ALTER TABLE sales RENAME COLUMN note TO remark")
 			s.run(s.target, "ALTER TABLE orders RENAME TO sales")
 			job, err := os.ReadFile(s.copy.file)
 			must(t, err)
