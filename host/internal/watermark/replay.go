@@ -24,8 +24,16 @@ type Replay struct {
 func (k *Keeper) Replay(r Replay) {
 	k.replay = &r
 	k.spreads = append(k.spreads, progress.NewSpread(r.Readers, time.Now().UnixMilli()))
+	getsHistory := func(bolt string) bool {
+		return k.plan.Component(bolt).Hidden != nil || slices.Contains(k.plan.Rebuild.Branch, bolt)
+	}
+	for relay, w := range k.relays { // it is not loaded before it has passed on the history of its tables
+		if getsHistory(relay) {
+			w.replayed = r.HasTables
+		}
+	}
 	for bolt, w := range k.tables {
-		if k.plan.Component(bolt).Hidden != nil || slices.Contains(k.plan.Rebuild.Branch, bolt) {
+		if getsHistory(bolt) {
 			w.replayed = r.HasTables
 			w.spouts = nil // buffers hold their tuples, so other consumers need not wait
 		}

@@ -28,10 +28,12 @@ func (r *rebuilding) addExits() {
 		if getsAllRows := isNew || writesAll || exit.Upserts; getsAllRows && !isRanged && !result.isTotal && r.since != "" {
 			r.refuse("--since needs a sink with a key, and a TIMESTAMP or DATE in that key or in rows that are no aggregates, and %s has none: leave out --since", e.To)
 		}
+		if rewritesRows := isRanged || exit.Upserts && (writesAll || !r.afterWindows(e.From)); rewritesRows {
+			r.warnOfLastSince(e.To)
+		}
 		switch {
 		case isRanged:
 			exit.Prunes, exit.View = exit.Prunes && !isNew && result.boundsDeletes, exit.View && result.boundsDeletes
-			r.warnOfLastSince(e.To)
 			r.part(e.To).Since = r.since
 			r.spec.Supersedes = false // a dead letter may be of a row before the range
 			if result.hasState {
@@ -214,9 +216,13 @@ func (r *rebuilding) keepSinces() {
 	}
 }
 
-// warnOfLastSince says that a range includes rows which the last rebuild of an output has left alone.
+// warnOfLastSince says that a rebuild includes rows which the last rebuild of an output has left alone.
 func (r *rebuilding) warnOfLastSince(output string) {
-	if former := r.former(output); former != nil && IsEarlier(r.since, former.Since) {
+	former := r.former(output)
+	if former == nil || former.Since == "" {
+		return
+	}
+	if r.since == "" || IsEarlier(r.since, former.Since) {
 		r.Warnings = append(r.Warnings, plan.ShortName(output)+": "+fmt.Sprintf(RewritesKeptRows, former.Since))
 	}
 }

@@ -271,6 +271,11 @@ func (v *verification) rebuild(outputs []*Output) {
 			outputs[0].Notes = append(outputs[0].Notes, "the repair accepts that "+d.Text)
 		}
 	}
+	for _, output := range outputs {
+		if output.hasGaps && v.accepts(consent.Gaps) && !v.isRefused {
+			output.Notes = append(output.Notes, "the repair leaves the first rows of its range alone unless their input is known to be whole: if you know that, add "+consent.Gaps.Flag())
+		}
+	}
 	if reasons != nil {
 		v.addRepair("--accept", reasons.String())
 	}

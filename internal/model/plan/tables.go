@@ -21,6 +21,11 @@ func (p *Plan) LookupTables(bolt string) []string {
 
 // AwaitedTables returns those of LookupTables whose first rows the bolt's lookups wait for.
 func (p *Plan) AwaitedTables(bolt string) []string {
+	c := p.Component(bolt)
+	isOriginalOrCopy := c.Hidden == nil || c.Hidden.Role == Copy
+	if hasIdleSpouts := p.Rebuild != nil && p.Rebuild.Compares; hasIdleSpouts && isOriginalOrCopy { // these have lost their traits
+		return p.visible.AwaitedTables(c.Visible().ID)
+	}
 	return p.tableFeeders(bolt, (*Component).awaitedAs)
 }
 
