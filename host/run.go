@@ -372,7 +372,12 @@ func (w *Worker) endCarried(ctx context.Context) bool {
 	limited, cancel := context.WithTimeout(ctx, ending.StopGrace+time.Second)
 	defer cancel()
 	for _, t := range w.env.Own {
-		if t.Queue != nil {
+		if t.Queue == nil {
+			continue
+		}
+		select {
+		case <-t.End: // its stage has ended before the stop began to carry tuples
+		default:
 			close(t.End)
 		}
 	}
