@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -114,7 +113,7 @@ func (c *changes) fieldFor(table *relation, column string, m *pglogrepl.Relation
 }
 
 // renamedBack returns the field of a column that has had another name only for a while, as when a migration was rolled back; "": it is none.
-// Changes have all columns that existed then, so the only name that no shape has had stands for the only such column that they lack.
+// Changes have all columns that existed then, in their order. So the names that the shape lacks stand for the columns that they lack, if these are as many.
 func (c *changes) renamedBack(table *relation, column string, m *pglogrepl.RelationMessage) string {
 	s := c.source.shape(table)
 	unknown := slices.DeleteFunc(slices.Clone(m.Columns), func(sent *pglogrepl.RelationMessageColumn) bool { return s.column(sent.Name) != nil })
@@ -123,13 +122,14 @@ func (c *changes) renamedBack(table *relation, column string, m *pglogrepl.Relat
 		return isSent || a.Dropped || a.Generated || c.begun.FinalLSN <= a.Since
 	})
 	mayListColumns := c.foreign
-	if mayListColumns || len(unknown) != 1 || len(lacked) != 1 {
+	i := slices.IndexFunc(unknown, func(sent *pglogrepl.RelationMessageColumn) bool { return sent.Name == column })
+	if mayListColumns || i < 0 || len(unknown) != len(lacked) {
 		return ""
 	}
-	if unknown[0].Name != column || unknown[0].DataType != lacked[0].Type || !c.emits(lacked[0].Name) {
+	if unknown[i].DataType != lacked[i].Type || !c.emits(lacked[i].Name) {
 		return ""
 	}
-	return lacked[0].Name
+	return lacked[i].Name
 }
 
 // isConvertedLater reports whether changes have a column with a type that their copies no longer have. These could refuse its values, and
@@ -201,9 +201,9 @@ func (c *changes) leavesToSnapshot(p *published, operation string) bool {
 	if !c.source.Reloads.ReadsBacklog(p.root.name) {
 		return false
 	}
-	isWholeTable := p.oid == c.source.shape(p.root).OID
-	isNamed := func(listed string) bool { return listed == p.name || strings.HasSuffix(listed, "."+p.name) }
-	if isBeingFilled := isWholeTable && p.name != p.root.bare && !slices.ContainsFunc(c.source.Scope.Former, isNamed); isBeingFilled {
+	s := c.source.shape(p.root)
+	precedesSwap := slices.ContainsFunc(s.Parts, func(former part) bool { return former.Name == p.root.bare && c.begun.FinalLSN < former.Gone })
+	if isBeingFilled := p.oid == s.OID && p.name != p.root.bare && precedesSwap; isBeingFilled {
 		return true // for a swap, and a publication of all tables has that
 	}
 	lacked := c.source.Reloads.EditOf(operation, false).Lacked

@@ -79,6 +79,17 @@ func (c *changes) followsRename(table *relation, now *shape) bool {
 	return hadOtherName && c.maySweep(table) && len(table.key) > 0
 }
 
+// keepFormerNames gives the columns of a table that is new to the spout the names that they had, if it has read that table under another name.
+func (c *changes) keepFormerNames(now *shape) {
+	i := slices.IndexFunc(c.source.Tables, func(was shape) bool { return was.OID == now.OID })
+	if i < 0 {
+		return
+	}
+	for k, a := range now.Columns {
+		now.Columns[k].Former = c.source.Tables[i].formerNames(a.Number, a.Name)
+	}
+}
+
 // swapped returns the tables for which followsSwap or followsRename holds.
 func (c *changes) swapped(ctx context.Context) (tables []*relation, err error) {
 	if !c.policy().Automatic {

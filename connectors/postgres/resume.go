@@ -120,6 +120,9 @@ func (c *changes) resume(ctx context.Context) error {
 		if err := c.adopt(ctx, cmp.Or(c.source.shape(table), &shape{}), now, remedy); err != nil {
 			return err
 		}
+		if h.broken == "" && c.source.shape(table) == nil {
+			c.keepFormerNames(now)
+		}
 	}
 	var renewed []string
 	sweeps := !slices.ContainsFunc(again, func(table *relation) bool { return !c.maySweep(table) })

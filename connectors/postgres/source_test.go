@@ -352,8 +352,10 @@ func testFields(t *testing.T, s connectortest.Server) {
 	j.sql("ALTER TABLE t RENAME n TO k; ALTER TABLE t ADD w int DEFAULT 1; INSERT INTO t VALUES (3)", "ALTER TABLE t RENAME v TO u; INSERT INTO t VALUES (4); ALTER TABLE t RENAME u TO v")
 	j.start(nil)
 	j.emits("insert t 3", "insert t 4")
-	j.stop()
 	j.sql("ALTER TABLE t RENAME v TO u; ALTER TABLE t RENAME k TO l; INSERT INTO t VALUES (5); ALTER TABLE t RENAME u TO v; ALTER TABLE t RENAME l TO k")
+	j.emits("insert t 5")
+	j.stop()
+	j.sql("ALTER TABLE t RENAME v TO u; ALTER TABLE t ADD passing text; INSERT INTO t VALUES (6); ALTER TABLE t RENAME u TO v; ALTER TABLE t DROP passing")
 	j.stops("changes lack the column v")
 }
 

@@ -50,6 +50,7 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 	cases := []struct {
 		name, kind, statements string
 		isRequested            bool
+		publishesAll           bool
 		table, want, warning   string
 	}{
 		{name: "the flag", isRequested: true, want: all},
@@ -64,6 +65,11 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 			statements: "CREATE TABLE migrated (LIKE orders INCLUDING ALL); " + fillsCopy + "ALTER TABLE orders RENAME TO retired; ALTER TABLE migrated RENAME TO orders",
 		},
 		{
+			name: "a swap of a table that was published while it was filled", kind: postgres, publishesAll: true, warning: netEffect, want: all,
+			statements: "CREATE TABLE migrated (LIKE orders INCLUDING ALL); " + fillsCopy + "UPDATE migrated SET quantity = 9 WHERE id = 3; UPDATE migrated SET quantity = 3 WHERE id = 3; " +
+				"ALTER TABLE orders RENAME TO retired; ALTER TABLE migrated RENAME TO orders",
+		},
+		{
 			name: "a logged statement", kind: mysql, isRequested: true, want: all + " 3:3:4",
 			statements: "SET binlog_format = STATEMENT; UPDATE orders SET quantity = 4 WHERE id = 3; SET binlog_format = ROW",
 		},
@@ -75,6 +81,14 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 		{
 			name: "a rename that is rolled back", want: all + " 3:3:4 3:4:3",
 			statements: "ALTER TABLE orders RENAME TO sales; UPDATE sales SET quantity = 4 WHERE id = 3; UPDATE sales SET quantity = 3 WHERE id = 3; ALTER TABLE sales RENAME TO orders",
+		},
+		{
+			name: "a rename that is rolled back, and the flag", isRequested: true, want: all + " 3:3:4 3:4:3",
+			statements: "ALTER TABLE orders RENAME TO sales; UPDATE sales SET quantity = 4 WHERE id = 3; UPDATE sales SET quantity = 3 WHERE id = 3; ALTER TABLE sales RENAME TO orders",
+		},
+		{
+			name: "two renames", kind: postgres, table: "sales", want: all + " 3:3:4 3:4:3",
+			statements: "ALTER TABLE orders RENAME TO typo; UPDATE typo SET quantity = 4 WHERE id = 3; UPDATE typo SET quantity = 3 WHERE id = 3; ALTER TABLE typo RENAME TO sales",
 		},
 		{
 			name: "two renames", kind: mysql, table: "sales", want: all + " 3:3:4 3:4:3",
@@ -97,6 +111,10 @@ func TestUnreadChangesMakeEventsBeforeANewSnapshot(t *testing.T) {
 				s, dir := newShop(t, server, nil), t.TempDir()
 				file, sent, table := filepath.Join(dir, "shop.py"), filepath.Join(dir, "sent"), cmp.Or(c.table, "orders")
 				job := fmt.Sprintf(quantities, sent, kind, s.source.url)
+				if c.publishesAll {
+					s.run(s.source, "CREATE PUBLICATION everything FOR ALL TABLES")
+					job = strings.Replace(job, `tables="orders"`, `tables="orders", group="everything"`, 1)
+				}
 				catchUp := func(text string, flags ...string) string {
 					must(t, os.WriteFile(file, []byte(text), 0o600))
 					log, err := command(t, slices.Concat([]string{"run", file, "--state", file + ".state", "--catch-up"}, flags)...)

@@ -110,6 +110,7 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 		for name, c := range map[string]struct{ postgres, mysql, from, to, table, column string }{
 			"column":   {"ALTER TABLE orders RENAME COLUMN status TO state", "", `"status"`, `"state"`, "orders", "state"},
 			"table":    {"ALTER TABLE orders RENAME TO sales", "", `tables="orders"`, `tables="sales"`, "sales", "status"},
+			"both":     {"ALTER TABLE orders RENAME TO sales; ALTER TABLE sales RENAME COLUMN status TO state", "", `"status"`, `"state"`, "sales", "state"},
 			"fraction": {"ALTER TABLE orders ALTER price TYPE bigint", "ALTER TABLE orders MODIFY price bigint", `"price": float`, `"price": int`, "orders", "status"},
 			"default":  {"ALTER TABLE orders ADD wants_mail boolean DEFAULT true", "", `wanted = "id"`, `wanted = "wants_mail"`, "orders", "status"},
 			"type":     {"ALTER TABLE orders ALTER quantity TYPE text", "ALTER TABLE orders MODIFY quantity text", `"quantity": int`, `"quantity": str`, "orders", "status"},
@@ -144,7 +145,8 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 						t.Errorf("a job with the former column gives:\n%s", s.copy.log())
 					}
 				}
-				must(t, os.WriteFile(s.copy.file, []byte(strings.ReplaceAll(job, c.from, c.to)), 0o600))
+				edit := strings.NewReplacer(c.from, c.to, `tables="orders"`, fmt.Sprintf("tables=%q", c.table))
+				must(t, os.WriteFile(s.copy.file, []byte(edit.Replace(job)), 0o600))
 				if s.copy.start(false); name != "table" {
 					<-s.copy.ended
 					s.copy.flags = strings.Fields(advisedRename.FindString(s.copy.log()))
@@ -156,7 +158,7 @@ func TestAnEditForAMigrationNeitherLosesNorRepeatsEvents(t *testing.T) {
 				if since := notified()[before:]; !slices.Equal(since, []string{"1", "9000"}) {
 					t.Errorf("the events are for the orders %v, want 1 and 9000", since)
 				}
-				if losesNothing := name == "table" || name == "column"; !losesNothing {
+				if losesNothing := slices.Contains([]string{"table", "column", "both"}, name); !losesNothing {
 					s.untilLogged("first_keys=1,")
 				} else if strings.Contains(s.copy.log(), "first_keys") {
 					t.Errorf("a rename has a warning:\n%s", s.copy.log())
