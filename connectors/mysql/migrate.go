@@ -25,7 +25,7 @@ func (c *changes) announce(t *table, at offset, altered []columnChange) {
 		return
 	}
 	types := at.Source.Columns[t.String()]
-	definition := tableschema.Table{Dialect: tableschema.MySQL, Key: t.unique[primary]}
+	definition := tableschema.Table{Dialect: tableschema.MySQL, Key: t.unique[primary], FormerTables: at.Source.Scope.Former}
 	if c.snapshots() {
 		definition.Listed = c.listed[c.table(t.tableName)]
 		definition.Continues = slices.ContainsFunc(at.Snapshot, func(s segment) bool { return s.Table == t.String() })

@@ -51,9 +51,14 @@ func (c *changes) readsBacklog() bool {
 	return c.sent.Source != nil && len(c.sent.Source.Reloads) > 0 && c.sent.Source.Reloads.ReadsAllBacklogs(c.tableNames())
 }
 
-// renamedTables returns the tables that are new to the spout, if one that it has read before is gone. A copy may have their rows.
+// renamedTables returns the tables that are new to the spout, if one that it has read before is gone, or if their names stood for those of
+// another database. A copy may have their rows.
 // Their columns prove nothing, because the same deploy can have changed them, and a needless sweep deletes no row that the source has.
 func (c *changes) renamedTables(ctx context.Context, source sourceState) ([]*table, error) {
+	if !capture.PolicyOf(c.task, c.values).Automatic {
+		return nil, nil
+	}
+	added := slices.DeleteFunc(slices.Clone(c.tables), func(t *table) bool { return source.Columns[t.String()] != nil || !c.maySweep(t) })
 	for _, former := range source.Scope.Tables {
 		if slices.Contains(c.values.Texts("tables"), former) {
 			continue
@@ -62,11 +67,11 @@ func (c *changes) renamedTables(ctx context.Context, source sourceState) ([]*tab
 		if err != nil {
 			return nil, err
 		}
-		if gone.name != "" && capture.PolicyOf(c.task, c.values).Automatic {
-			return slices.DeleteFunc(slices.Clone(c.tables), func(t *table) bool { return source.Columns[t.String()] != nil || !c.maySweep(t) }), nil
+		if gone.name != "" {
+			return added, nil
 		}
 	}
-	return nil, nil
+	return slices.DeleteFunc(added, func(t *table) bool { return !slices.Contains(source.Scope.Tables, c.listed[t]) }), nil
 }
 
 // notePassingName sets passingName after a statement that renames the only table. A swap, which names more than two tables, leaves none.

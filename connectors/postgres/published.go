@@ -334,7 +334,7 @@ func (c *changes) noteUnannounced(tables ...*relation) {
 
 // definitionOf returns the emitted columns of a table. The catalog can be ahead of its shape.
 func (c *changes) definitionOf(ctx context.Context, table *relation) (tableschema.Table, error) {
-	definition := tableschema.Table{Dialect: tableschema.PostgreSQL, Key: namesOf(table.key)}
+	definition := tableschema.Table{Dialect: tableschema.PostgreSQL, Key: namesOf(table.key), FormerTables: c.source.Scope.Former}
 	if c.snapshots() {
 		definition.Listed, definition.Continues = table.listed, !c.untouched(table)
 	}

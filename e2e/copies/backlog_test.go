@@ -160,17 +160,37 @@ func TestACopyThatIsRenamedWithItsSourceGetsTheUnreadDeletes(t *testing.T) {
 			<-s.copy.ended
 			s.run(s.source, "DELETE FROM orders WHERE id = 1; ALTER TABLE orders RENAME TO sales; DELETE FROM sales WHERE id = 2; "+
 				"ALTER TABLE sales RENAME COLUMN note TO remark")
+			s.run(s.source, "ALTER TABLE sales "+s.dialect("ALTER quantity TYPE", "MODIFY quantity")+" VARCHAR(9); UPDATE sales SET quantity = '007'")
 			s.run(s.target, "ALTER TABLE orders RENAME TO sales")
 			job, err := os.ReadFile(s.copy.file)
 			must(t, err)
 			must(t, os.WriteFile(s.copy.file, []byte(strings.Replace(string(job), "[orders,", "[sales,", 1)), 0o600))
 			s.copy.start(false)
-			s.untilEqual("SELECT id FROM sales")
+			s.untilEqual("SELECT CONCAT(id, ' ', quantity) FROM sales")
 			if report, err := s.copy.verify(); err != nil {
 				t.Errorf("verify: %v\n%s", err, report)
 			}
 		})
 	}
+}
+
+func TestACopyOfAnotherDatabaseOfMySQLLosesTheFormerRows(t *testing.T) {
+	harness.Slow(t, "ten seconds")
+	server := startServer(t, mysql)
+	s := newShop(t, server, server)
+	s.start(true)
+	s.until(s.difference)
+	must(t, s.copy.cmd.Process.Signal(os.Interrupt))
+	<-s.copy.ended
+	former := s.source.url
+	s.source = server.create(t, "staging")
+	s.fill()
+	s.run(s.source, "DELETE FROM orders WHERE id > 1")
+	job, err := os.ReadFile(s.copy.file)
+	must(t, err)
+	must(t, os.WriteFile(s.copy.file, []byte(strings.Replace(string(job), former, s.source.url, 1)), 0o600))
+	s.copy.start(false)
+	s.untilEqual("SELECT id FROM orders")
 }
 
 func TestUnwrittenChangesOfARenamedTableHoldNothingBack(t *testing.T) {
@@ -192,7 +212,7 @@ func TestUnwrittenChangesOfARenamedTableHoldNothingBack(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(s.copy.file, []byte(strings.Replace(string(job), "[orders,", "[sales,", 1)), 0o600))
 			s.copy.start(false)
-			s.untilLogged("the unwritten changes of a table are skipped")
+			s.untilLogged("any unwritten changes of it are skipped")
 			s.untilEqual("SELECT CONCAT(id, ' ', quantity) FROM sales")
 			s.untilEqual("SELECT city FROM customers")
 		})

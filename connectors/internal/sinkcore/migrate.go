@@ -161,7 +161,11 @@ func (w *databaseWriter) planMigrations(ctx context.Context, announced []announc
 		}
 		createsItself := target.Dialect == tableschema.SQLite && len(target.Columns) == 0 && w.changes.values.Has("upsert")
 		if !createsItself || w.changes.values.Bool(migrateOption) {
-			m.steps = target.Follow(m.previous, m.source)
+			followed, err := w.changes.followedBy(ctx, m, target)
+			if err != nil {
+				return nil, err
+			}
+			m.steps = target.Follow(followed, m.source)
 		}
 		all = append(all, m)
 	}

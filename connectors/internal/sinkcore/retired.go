@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/connectors/internal/tableschema"
 )
 
 // A job can stop with unwritten changes of a table that is then renamed or dropped, in its source and in the copy. This file has the sink
@@ -18,14 +20,14 @@ func (s *Changes) isRetired(ctx context.Context, name string) (bool, error) {
 	if !s.several || s.captured == nil || s.tables[name] != nil {
 		return false, nil
 	}
-	if s.retired[name] {
-		return true, nil
-	}
 	source, err := s.sources.of(ctx, name)
 	if source == nil || source.Listed == "" {
 		return false, err
 	}
-	if slices.ContainsFunc(s.captured, func(listed string) bool { return haveSameBareName(listed, source.Listed) }) {
+	if s.retired[name] {
+		return true, nil
+	}
+	if slices.ContainsFunc(s.captured, func(listed string) bool { return strings.EqualFold(bareName(listed), bareName(source.Listed)) }) {
 		return false, nil
 	}
 	target, err := s.sources.db.ReadCopy(ctx, name)
@@ -33,12 +35,31 @@ func (s *Changes) isRetired(ctx context.Context, name string) (bool, error) {
 		return false, err
 	}
 	s.retired[name] = true
-	s.log.Info("the unwritten changes of a table are skipped, because it is no longer captured and the copy no longer has it", slog.String("table", name))
+	s.log.Info("the table is no longer captured and the copy no longer has it, so any unwritten changes of it are skipped", slog.String("table", name))
 	return true, nil
 }
 
-// haveSameBareName reports whether two entries of the option tables may differ only in their schemas or quotes.
-func haveSameBareName(a, b string) bool {
-	bare := func(name string) string { return strings.Trim(name[strings.LastIndexByte(name, '.')+1:], "\"`") }
-	return strings.EqualFold(bare(a), bare(b))
+// followedBy returns the definition that a table of the copy has followed until a migration; nil: none is known. If the table is new to the
+// sink, that is the one of a retired table whose columns it has, because it was renamed with its source. It is called in a transaction.
+func (s *Changes) followedBy(ctx context.Context, m migration, target tableschema.Copy) (*tableschema.Table, error) {
+	if m.previous != nil || len(target.Columns) == 0 {
+		return m.previous, nil
+	}
+	isMissing := func(c tableschema.Column) bool { return target.Column(c.Name) == nil }
+	for _, listed := range slices.Backward(m.source.FormerTables) {
+		name := strings.ReplaceAll(s.name, placeholder, bareName(listed))
+		isRetired, err := s.isRetired(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if former := s.sources.tables[name]; isRetired && !slices.ContainsFunc(former.Columns, isMissing) {
+			return former, nil
+		}
+	}
+	return nil, nil
+}
+
+// bareName returns an entry of the option tables without its schema and quotes.
+func bareName(listed string) string {
+	return strings.Trim(listed[strings.LastIndexByte(listed, '.')+1:], "\"`")
 }

@@ -25,6 +25,8 @@ type Table struct {
 	Children []Child `json:"children,omitempty"`
 	// Listed is its name for --resnapshot; "": the spout has no start: first, so a copy need not have all rows.
 	Listed string `json:"listed,omitempty"`
+	// FormerTables has the names that the spout's option tables no longer has. The table may have had one of them.
+	FormerTables []string `json:"former_tables,omitempty"`
 	// Continues says that the spout has emitted rows of the table before, and does not emit these again.
 	Continues bool `json:"continues,omitempty"`
 	// Request is the last ID of --resnapshot whose rows the copy has begun to get. Only the notes of sinks have it.
