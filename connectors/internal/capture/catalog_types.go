@@ -15,7 +15,7 @@ import (
 // would compare other values in silence, and its types would refuse them. So the spout stops before the first converted row.
 
 // loadAgain says how a job gets the present columns of the catalog.
-const loadAgain = "Adapt the job if it relies on that column, and start it again, which names the --rebuild that a query needs; in a cluster, upgrade it"
+const loadAgain = "Adapt the job if it relies on that column, and start it again; in a cluster, upgrade it. That start says whether a query needs a rebuild"
 
 // FromCatalogOption returns the spouts' option dbtable.Option.
 func FromCatalogOption() catalog.Option {
