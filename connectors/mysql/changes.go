@@ -41,7 +41,7 @@ type changes struct {
 	charsets charsets
 	// formerName is that of the only table before a rename. The backlog of its new snapshot has both.
 	formerName tableName
-	// passingName is one that the only table has at this point of the binlog and no longer has now, as when a rename was rolled back.
+	// passingName is a temporary name of the only table: it has that name at this point of the binlog, and no table has it now.
 	passingName tableName
 
 	parents    map[*table][]*table // those that each one references

@@ -51,9 +51,9 @@ func (c *changes) readsBacklog() bool {
 	return c.sent.Source != nil && len(c.sent.Source.Reloads) > 0 && c.sent.Source.Reloads.ReadsAllBacklogs(c.tableNames())
 }
 
-// renamedTables returns the tables that are new to the spout, if one that it has read before is gone, or if their names stood for those of
-// another database. A copy may have their rows.
-// Their columns prove nothing, because the same deploy can have changed them, and a needless sweep deletes no row that the source has.
+// renamedTables returns the new tables for which a copy may already have rows. If a table that the spout has read is gone, that is each new
+// table: the same deploy can have changed its columns, and a needless sweep deletes no row that the source has. Otherwise it is each table
+// whose entry in the option tables has meant another database before.
 func (c *changes) renamedTables(ctx context.Context, source sourceState) ([]*table, error) {
 	if !capture.PolicyOf(c.task, c.values).Automatic {
 		return nil, nil
@@ -71,7 +71,8 @@ func (c *changes) renamedTables(ctx context.Context, source sourceState) ([]*tab
 			return added, nil
 		}
 	}
-	return slices.DeleteFunc(added, func(t *table) bool { return !slices.Contains(source.Scope.Tables, c.listed[t]) }), nil
+	isNewlyListed := func(t *table) bool { return !slices.Contains(source.Scope.Tables, c.listed[t]) }
+	return slices.DeleteFunc(added, isNewlyListed), nil
 }
 
 // notePassingName sets passingName after a statement that renames the only table. A swap, which names more than two tables, leaves none.

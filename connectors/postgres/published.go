@@ -113,13 +113,16 @@ func (c *changes) fieldFor(table *relation, column string, m *pglogrepl.Relation
 }
 
 // renamedBack returns the field of a column that has had another name only for a while, as when a migration was rolled back; "": it is none.
-// Changes have all columns that existed then, in their order. So the names that the shape lacks stand for the columns that they lack, if these are as many.
+// A Relation message has all columns that existed then, in their order. So if it has as many unknown names as it lacks columns of the shape,
+// the first unknown name stands for the first of those columns, and so on.
 func (c *changes) renamedBack(table *relation, column string, m *pglogrepl.RelationMessage) string {
 	s := c.source.shape(table)
 	unknown := slices.DeleteFunc(slices.Clone(m.Columns), func(sent *pglogrepl.RelationMessageColumn) bool { return s.column(sent.Name) != nil })
 	lacked := slices.DeleteFunc(slices.Clone(s.Columns), func(a attribute) bool {
 		isSent := slices.ContainsFunc(m.Columns, func(sent *pglogrepl.RelationMessageColumn) bool { return sent.Name == a.Name })
-		return isSent || a.Dropped || a.Generated || c.begun.FinalLSN <= a.Since
+		isPublished := !a.Dropped && !a.Generated
+		existedThen := a.Since < c.begun.FinalLSN
+		return isSent || !isPublished || !existedThen
 	})
 	mayListColumns := c.foreign
 	i := slices.IndexFunc(unknown, func(sent *pglogrepl.RelationMessageColumn) bool { return sent.Name == column })

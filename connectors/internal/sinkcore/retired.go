@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/connectors/internal/tableschema"
+	"github.com/gstorm/gstorm/internal/model/dbtable"
 )
 
 // A job can stop with unwritten changes of a table that is then renamed or dropped, in its source and in the copy. This file has the sink
@@ -27,7 +28,10 @@ func (s *Changes) isRetired(ctx context.Context, name string) (bool, error) {
 	if s.retired[name] {
 		return true, nil
 	}
-	if slices.ContainsFunc(s.captured, func(listed string) bool { return strings.EqualFold(bareName(listed), bareName(source.Listed)) }) {
+	isSource := func(listed string) bool {
+		return strings.EqualFold(dbtable.BareName(listed), dbtable.BareName(source.Listed))
+	}
+	if slices.ContainsFunc(s.captured, isSource) {
 		return false, nil
 	}
 	target, err := s.sources.db.ReadCopy(ctx, name)
@@ -47,7 +51,7 @@ func (s *Changes) followedBy(ctx context.Context, m migration, target tableschem
 	}
 	isMissing := func(c tableschema.Column) bool { return target.Column(c.Name) == nil }
 	for _, listed := range slices.Backward(m.source.FormerTables) {
-		name := strings.ReplaceAll(s.name, placeholder, bareName(listed))
+		name := strings.ReplaceAll(s.name, placeholder, dbtable.BareName(listed))
 		isRetired, err := s.isRetired(ctx, name)
 		if err != nil {
 			return nil, err
@@ -57,9 +61,4 @@ func (s *Changes) followedBy(ctx context.Context, m migration, target tableschem
 		}
 	}
 	return nil, nil
-}
-
-// bareName returns an entry of the option tables without its schema and quotes.
-func bareName(listed string) string {
-	return strings.Trim(listed[strings.LastIndexByte(listed, '.')+1:], "\"`")
 }

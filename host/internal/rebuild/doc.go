@@ -19,8 +19,8 @@
 //
 //   - No live tuple of a stream enters the branch before the gates are open, and no result of the history reaches a gate after that.
 //   - Until then a bolt's watermark follows the readers, and stops where that of the former version was. So exactly the windows that
-//     were written close behind the gates. The watermark then stands until the buffers are empty. A bolt whose files are read anew stops
-//     earlier if they end earlier, unless a sink keeps its former results.
+//     were written close behind the gates. The watermark then stands until the buffers are empty. After a reset of files, the watermark stops
+//     earlier if the files end earlier, unless a sink keeps the former results.
 //   - A spout that is reset has no cut, so all that it emits counts as history. With a range, it therefore postpones its new files.
 //   - Hidden tasks are ordinary tasks to checkpoints, which also store the phase. A crash resumes.
 //

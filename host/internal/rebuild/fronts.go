@@ -137,7 +137,7 @@ func (r *Rebuild) watermarkOf(c *plan.Component) (_ int64, ok bool) {
 		return plan.NoWatermark, true
 	}
 	former, hasFormer := r.plan.Watermarks[c.Visible().ID]
-	if hasFormer && slices.Contains(r.plan.Anew, c.Visible().ID) {
+	if hasFormer && slices.Contains(r.plan.Rereading, c.Visible().ID) {
 		return min(former, r.barrier.watermark(c.ID, 0, false)), true
 	}
 	return r.barrier.watermark(c.ID, former, hasFormer), true

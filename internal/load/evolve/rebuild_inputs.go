@@ -253,60 +253,13 @@ func (r *rebuilding) addWatermark(id string) {
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark
-		if !flushes && r.readsFilesAnew(id) { // the input that is replaced may have had a time far in the future
-			r.spec.Anew = append(r.spec.Anew, id)
+		if !flushes && r.rereadsFiles(id) { // the input that is replaced may have had a time far in the future
+			r.spec.Rereading = append(r.spec.Rereading, id)
 		}
 	default:
 		r.spec.Watermarks[id] = plan.NoWatermark
 		if h.holdsNoWindow() {
 			r.withoutInput = append(r.withoutInput, id)
-		}
-	}
-}
-
-// readsFilesAnew reports whether all sources of a bolt are files that are read from their beginning, and not followed. Other sources can have
-// been idle, so that their former watermark has closed windows that their input alone would leave open.
-func (r *rebuilding) readsFilesAnew(id string) bool {
-	return !slices.ContainsFunc(sourcesOf(r.version, id), func(spout string) bool {
-		return !r.version.Component(spout).EndsWithFiles() || !r.startsEmpty(spout)
-	})
-}
-
-// noteRangedResets notes the spouts before a rebuilt bolt that start over, if the rebuild has a range. Their unread input would count as history,
-// so that its results before the range would never be written. Tables need only their present rows.
-func (r *rebuilding) noteRangedResets(id string) {
-	for _, spout := range sourcesOf(r.version, id) {
-		n := r.part(spout)
-		isTable := n.of.Reloads() || n.of.ReloadsByDifference() || r.isCaptured(spout)
-		isReset := r.former(spout) != nil && r.startsEmpty(spout)
-		if r.since != "" && isReset && !isTable && !slices.Contains(r.rangedResets, spout) {
-			r.rangedResets = append(r.rangedResets, spout)
-		}
-	}
-}
-
-// postponeUnread has the spouts of noteRangedResets read their new files after the rebuild, and warns of other input that may be unread.
-func (p *Plan) postponeUnread() {
-	for _, spout := range p.rangedResets {
-		var extent history.Extent
-		reset := p.resetFiles[spout]
-		if reset != nil {
-			extent = reset.extent
-		}
-		// A new file may stand for one that was removed, and the history needs it then.
-		var postponed []string
-		if reset != nil && extent.Hole == "" && !reset.areBack {
-			postponed = extent.New
-		}
-		if len(postponed) > 0 {
-			if p.rebuild.Postponed == nil {
-				p.rebuild.Postponed = map[string][]string{}
-			}
-			p.rebuild.Postponed[spout] = postponed
-		}
-		if !extent.KnowsUnread || len(postponed) < len(extent.Unread) {
-			p.Warnings = append(p.Warnings, fmt.Sprintf("spout %s is reset, so input that the job has not read yet counts as history, and its rows before --since are not written: "+
-				"if it has such rows, verify afterwards with an earlier --since", spout))
 		}
 	}
 }

@@ -28,7 +28,9 @@ func (r *rebuilding) addExits() {
 		if getsAllRows := isNew || writesAll || exit.Upserts; getsAllRows && !isRanged && !result.isTotal && r.since != "" {
 			r.refuse("--since needs a sink with a key, and a TIMESTAMP or DATE in that key or in rows that are no aggregates, and %s has none: leave out --since", e.To)
 		}
-		if rewritesRows := isRanged || exit.Upserts && (writesAll || !r.afterWindows(e.From)); rewritesRows {
+		keepsClosedWindows := r.afterWindows(e.From) && !writesAll
+		rewritesAllRows := exit.Upserts && !keepsClosedWindows
+		if isRanged || rewritesAllRows {
 			r.warnOfLastSince(e.To)
 		}
 		switch {

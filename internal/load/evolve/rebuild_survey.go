@@ -16,7 +16,6 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/observe/stats"
-	"github.com/gstorm/gstorm/internal/value/trait"
 )
 
 // Surveyor asks the connectors of a version what only they know about a rebuild.
@@ -45,71 +44,6 @@ func (r *rebuilding) noteOffers() {
 		}
 		r.offers[found[1]] = ranges
 	}
-}
-
-// areBack reports whether lost files were restored.
-func areBack(s Surveyor, spout string, l *history.LostFiles) bool {
-	if l.Sample == nil {
-		return false
-	}
-	extent, err := s.Extent(spout, history.Range{Cut: l.Sample})
-	return err == nil && len(extent.Removed) == 0
-}
-
-// resetFiles is a spout of files that starts over.
-type resetFiles struct {
-	read history.Range
-	lost *history.LostFiles // at earlier resets
-
-	extent  history.Extent // of read; Survey sets it
-	areBack bool           // the files of lost were restored
-}
-
-// noteResetFiles notes what the spouts of files before a rebuilt bolt had read, if they start over with the same path. A table needs only its
-// present files.
-func (r *rebuilding) noteResetFiles(id string) {
-	for _, spout := range sourcesOf(r.version, id) {
-		o, n := r.former(spout), r.part(spout)
-		if o == nil || !r.startsEmpty(spout) || !n.of.Has(trait.Files) {
-			continue
-		}
-		hasSameSource := o.Class == n.Class && o.Target == n.Target && o.Earlier == ""
-		isTable := n.of.Reloads() || n.of.ReloadsByDifference()
-		if hasSameSource && !isTable {
-			if r.resetFiles == nil {
-				r.resetFiles = map[string]*resetFiles{}
-			}
-			r.resetFiles[spout] = &resetFiles{read: r.rangeOf(spout, false), lost: o.Lost}
-		}
-	}
-}
-
-// surveyReset adds to the gaps the files without which a spout starts over, and notes them in its description.
-func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
-	reset := p.resetFiles[spout]
-	extent, _ := s.Extent(spout, reset.read) // the spout reports an error when it reads
-	earlier, clauses := reset.lost, extent.Removed
-	reset.extent, reset.areBack = extent, earlier != nil && areBack(s, spout, earlier)
-	if reset.areBack {
-		earlier = nil
-	}
-	if earlier != nil {
-		clauses = slices.Insert(clauses, 0, "some were gone at an earlier reset")
-	}
-	lost := earlier.With(extent.Lost)
-	if lost == nil {
-		return
-	}
-	missing.noteHole(p.repairs[spout], extent)
-	missing.noteLost(spout, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(clauses)), lost)
-	missing.present = max(missing.present, extent.Latest)
-	if p.accepted.Has(consent.Deletes) { // the files should never have counted, except for expired ones before a range
-		if lost = earlier.With(extent.Expired); lost == nil || p.since == "" {
-			return
-		}
-	}
-	find(p.described.Parts, spout).Lost = lost
-	p.Warnings = append(p.Warnings, fmt.Sprintf("spout %s would take these files for new input: if you restore them later, start with %s and a rebuild of its results", spout, flag(Reset, spout)))
 }
 
 // noteEarlierReset adds the files that a spout has lost at a reset.

@@ -10,6 +10,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/dbtable"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/rowdiff"
 	"github.com/gstorm/gstorm/internal/model/tables"
@@ -203,10 +204,9 @@ func (v *verification) addRepair(flag, operand string) {
 
 // resnapshot repairs the tables of a copy that differ. If their names do not tell their sources, or the copy was restored, it takes all.
 func (v *verification) resnapshot(output *Output) {
-	bare := func(name string) string { return strings.Trim(name[strings.LastIndexByte(name, '.')+1:], "\"`") }
 	sources := v.capturedBefore(output.id)
 	for _, table := range output.Tables {
-		own := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return bare(source) != bare(table.Name) })
+		own := slices.DeleteFunc(slices.Clone(sources), func(source string) bool { return dbtable.BareName(source) != dbtable.BareName(table.Name) })
 		if len(own) == 0 || output.isRestored {
 			own = sources
 		}

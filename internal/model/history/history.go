@@ -44,9 +44,9 @@ type Extent struct {
 	Removed []string
 	// Lost describes these files, and Expired those among them that are no holes; nil: there are none.
 	Lost, Expired *LostFiles
-	// Unread has the files with lines after the range, and New those among them that the range lacks altogether. Only a Postponer that follows
-	// no files has them, which KnowsUnread says.
+	// Unread has the files with lines after the range, and New those among them that the range lacks altogether.
 	Unread, New []string
+	// KnowsUnread says that these two lists are complete. The source is a Postponer then.
 	KnowsUnread bool
 	// Snapshot says that the source has the current rows of a table in place of its changes.
 	Snapshot bool

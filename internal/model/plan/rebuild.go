@@ -23,9 +23,9 @@ type Rebuild struct {
 	Exits   []Exit            `json:"exits,omitempty"`
 	// Watermarks has for bolts of Branch and Copies how far the former version had emitted, in ms since 1970, or EndOfInput.
 	Watermarks map[string]int64 `json:"watermarks,omitempty"`
-	// Anew has the bolts of Watermarks whose input is read anew. Their watermarks follow that input, and the former ones are only limits.
-	Anew []string `json:"anew,omitempty"`
-	// Postponed has by spout the files that it leaves out until the sinks are corrected. The former version had not read them.
+	// Rereading has the bolts of Watermarks whose spouts are reset. Their watermarks follow the input, and the former ones are only upper limits.
+	Rereading []string `json:"rereading,omitempty"`
+	// Postponed has the files that each spout leaves out until the sinks are corrected. The former version had not read these files.
 	Postponed map[string][]string `json:"postponed,omitempty"`
 	// Digests tell for each bolt of Branch whether it, or a neighbour, was edited since.
 	Digests map[string]string `json:"digests"`
