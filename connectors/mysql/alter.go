@@ -97,7 +97,7 @@ func (w *words) alteration(database string, lenient bool) effect {
 		case clause.skip("RENAME", "INDEX"), clause.skip("RENAME", "KEY"):
 		case clause.skip("RENAME"):
 			clause.skipAny("TO", "AS", "=")
-			return effect{verb: replaces, tables: append(tables, clause.table(database)), how: renamed}
+			return renaming(move{tables[0], clause.table(database)})
 		case clause.skipAny("DISCARD", "IMPORT"):
 			return effect{verb: replaces, tables: tables, how: "had its tablespace discarded or imported"}
 		case clause.skip("ADD", "SYSTEM", "VERSIONING"):

@@ -33,7 +33,7 @@ func (c *changes) readStatement(ctx context.Context, query *replication.QueryEve
 	for _, t := range c.affected(e) {
 		copied, err := c.inSnapshot(ctx, t, c.log.position, record{})
 		if copied {
-			c.log.number++ // the numbers of the other tables do not depend on snapshots
+			c.skipStatement(t, e)
 		} else if err == nil {
 			err = c.affect(ctx, t, e, isStrict(query.StatusVars))
 		}

@@ -25,10 +25,27 @@ type effect struct {
 	tables    []tableName // one without a name stands for all of its database
 	partition string      // "": the whole table
 	how       string      // what has happened to a table that is replaced
+	moves     []move      // the renames of tables, in order
 	columns   []columnChange
 	lenient   bool // values that do not fit are adjusted, whatever sql_mode says
 	rekeys    bool // it drops the primary key
 	cascades  bool // it adds a foreign key that changes rows
+}
+
+// move gives a table another name.
+type move struct{ from, to tableName }
+
+// renaming returns the effect of a statement with some moves.
+func renaming(moves ...move) effect {
+	e := effect{verb: replaces, how: renamed, moves: moves}
+	for _, m := range moves {
+		for _, name := range []tableName{m.from, m.to} {
+			if !slices.Contains(e.tables, name) {
+				e.tables = append(e.tables, name)
+			}
+		}
+	}
+	return e
 }
 
 const renamed = "was renamed or swapped with another table"
@@ -97,6 +114,16 @@ func (w *words) tables(database string) (all []tableName) {
 	return all
 }
 
+// moves reads the rest of a RENAME TABLE.
+func (w *words) moves(database string) (all []move) {
+	for _, item := range w.list() {
+		from := item.table(database)
+		item.seek("TO") // MariaDB allows WAIT before it
+		all = append(all, move{from, item.table(database)})
+	}
+	return all
+}
+
 // effectOf returns the effect of a statement whose session used a database.
 func effectOf(database, sql string) effect {
 	if sql == "BEGIN" || sql == "COMMIT" {
@@ -125,7 +152,7 @@ func effectOf(database, sql string) effect {
 			return effect{verb: alters, tables: []tableName{w.table(database)}, rekeys: true}
 		}
 	case w.skip("RENAME", "TABLE"), w.skip("RENAME", "TABLES"):
-		return effect{verb: replaces, tables: w.tables(database), how: renamed}
+		return renaming(w.moves(database)...)
 	case w.skip("ALTER", "TABLE"), w.skip("ALTER", "ONLINE", "TABLE"):
 		return w.alteration(database, false)
 	case w.skip("ALTER", "IGNORE", "TABLE"), w.skip("ALTER", "ONLINE", "IGNORE", "TABLE"):

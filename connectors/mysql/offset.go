@@ -45,7 +45,7 @@ type offset struct {
 }
 
 // format is the number of an offset's format. Format 0 has no number, and lacks Row, History and Source, which it adopts from the server.
-// Format 1 lacks sourceState.Reloads, Links and Stale.
+// Format 1 lacks sourceState.Reloads, Links, Stale and Namings.
 type format struct{}
 
 const currentFormat = "2"
@@ -76,8 +76,9 @@ type sourceState struct {
 	Replicated replicated             `json:"replicated,omitzero"`
 	Scope      capture.Scope          `json:"scope,omitzero"`
 	Reloads    capture.Reloads        `json:"reloads,omitempty"`
-	Links      cascade.Links          `json:"links,omitempty"` // the foreign keys whose actions can reach the tables
-	Stale      []string               `json:"stale,omitempty"` // the tables that await a repair, because such an action may have changed them
+	Links      cascade.Links          `json:"links,omitempty"`   // the foreign keys whose actions can reach the tables
+	Stale      []string               `json:"stale,omitempty"`   // the tables that await a repair, because such an action may have changed them
+	Namings    map[string]namings     `json:"namings,omitempty"` // by table, those that the definition before its snapshot has to tell
 }
 
 // with returns the offset with another state.

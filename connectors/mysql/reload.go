@@ -75,20 +75,19 @@ func (c *changes) renamedTables(ctx context.Context, source sourceState) ([]*tab
 	return slices.DeleteFunc(added, isNewlyListed), nil
 }
 
-// notePassingName sets passingName after a statement that renames the only table. A swap, which names more than two tables, leaves none.
+// notePassingName sets passingName after a statement that renames the only table. A swap, which has several moves, leaves none.
 func (c *changes) notePassingName(ctx context.Context, e effect) (err error) {
 	isOwn := func(name tableName) bool {
 		return c.table(name) != nil || name == c.formerName || name == c.passingName
 	}
-	if e.how != renamed || len(c.tables) != 1 || !slices.ContainsFunc(e.tables, isOwn) {
+	if len(e.moves) == 0 || len(c.tables) != 1 || !slices.ContainsFunc(e.tables, isOwn) {
 		return nil
 	}
-	names := slices.DeleteFunc(slices.Clone(e.tables), func(name tableName) bool { return strings.EqualFold(name.name, "TO") })
-	if len(names) != 2 || !isOwn(names[0]) {
+	if len(e.moves) > 1 || !isOwn(e.moves[0].from) {
 		c.passingName = tableName{}
 		return nil
 	}
-	c.passingName, err = c.ifGone(ctx, names[1])
+	c.passingName, err = c.ifGone(ctx, e.moves[0].to)
 	return err
 }
 
@@ -168,7 +167,8 @@ func (c *changes) reloadOrStop(ctx context.Context, t *table, at offset, d drift
 	return at.with(source), nil
 }
 
-// stillFits reports whether the catalog has a table with its former key, and with the columns of the option fields.
+// stillFits reports whether the catalog has a table with its former key, and with the columns of the option fields. It returns an error
+// if the job has to be edited.
 func (c *changes) stillFits(ctx context.Context, t *table) (bool, error) {
 	now, err := c.describeSettled(ctx, t)
 	if broker.IsPermanent(err) || code(err) == protocol.ER_NO_SUCH_TABLE {
@@ -181,6 +181,12 @@ func (c *changes) stillFits(ctx context.Context, t *table) (bool, error) {
 		return false, err
 	}
 	isLost := func(field string) bool { return t.column(field) != nil && now.column(field) == nil }
+	for _, field := range c.fields {
+		hasItToo := func(other *table) bool { return other != t && other.column(field) != nil }
+		if isLost(field) && !slices.ContainsFunc(c.tables, hasItToo) {
+			return false, c.lostField(field)
+		}
+	}
 	return slices.Equal(now.unique[primary], t.unique[primary]) && checkSnapshot(now) == nil && !slices.ContainsFunc(c.fields, isLost), nil
 }
 

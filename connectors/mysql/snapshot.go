@@ -221,6 +221,7 @@ func (c *changes) catchUp(ctx context.Context) error {
 		if len(c.segments(t)) == 0 {
 			at = at.withColumns(t, typesOf(t).after(at.Source.Columns[t.String()]))
 			c.announce(t, at, nil)
+			at = at.withNamings(t, nil)
 		}
 	}
 	c.mark(at)

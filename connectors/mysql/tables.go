@@ -95,10 +95,16 @@ func (c *changes) checkFields() error {
 	}
 	for _, field := range c.fields {
 		if !slices.ContainsFunc(c.tables, func(t *table) bool { return t.column(field) != nil }) {
-			return broker.Permanent(fmt.Errorf("option fields: there is no column %q in %s: correct the option. If the column was renamed, a copy also needs --resnapshot", field, strings.Join(c.values.Texts("tables"), ", ")))
+			return c.lostField(field)
 		}
 	}
 	return nil
+}
+
+// lostField returns the error for a name in the option fields that no table has. No flag helps, because the job has to be edited.
+func (c *changes) lostField(field string) error {
+	tables := strings.Join(c.values.Texts("tables"), ", ")
+	return broker.Permanent(fmt.Errorf("option fields: there is no column %q in %s: remove it from the job, or use its new name, and start again", field, tables))
 }
 
 // plan fits the offset to the option tables and to --resnapshot.
@@ -129,6 +135,9 @@ func (c *changes) plan(ctx context.Context, parents map[*table][]*table) error {
 	}
 	reloads, truncates := source.Reloads.Keep(c.tableNames(), policy)
 	sweeps := !slices.ContainsFunc(again, func(t *table) bool { return !c.maySweep(t) })
+	if next.Namings, err = c.namingsInBacklog(ctx, source, again); err != nil {
+		return err
+	}
 	var segments []segment // a table that is no longer read gets a new snapshot if it is added again
 	for _, t := range c.tables {
 		name, renewed := t.String(), slices.Contains(again, t)
