@@ -48,7 +48,11 @@ func renaming(moves ...move) effect {
 	return e
 }
 
-const renamed = "was renamed or swapped with another table"
+// Some values of effect.how.
+const (
+	renamed    = "was renamed or swapped with another table"
+	wasDropped = "was dropped"
+)
 
 // token matches a comment, the start or end of one that is executed, a quoted name or text, a word, or another character.
 var token = regexp.MustCompile("(?s)/\\*M?!\\d*|\\*/|/\\*.*?\\*/|(?:--\\s|#)[^\n]*|`(?:[^`]|``)*`|\"(?:[^\"\\\\]|\\\\.|\"\")*\"|'(?:[^'\\\\]|\\\\.)*'|[\\w$\\x{80}-\\x{10FFFF}]+|\\S")
@@ -143,7 +147,7 @@ func effectOf(database, sql string) effect {
 	case w.skip("CREATE", "OR", "REPLACE", "TABLE"):
 		return effect{verb: replaces, tables: []tableName{w.table(database)}, how: "was replaced"}
 	case w.skip("DROP", "TABLE"):
-		return effect{verb: replaces, tables: w.tables(database), how: "was dropped"}
+		return effect{verb: replaces, tables: w.tables(database), how: wasDropped}
 	case w.skip("DROP", "DATABASE"), w.skip("DROP", "SCHEMA"), w.skip("CREATE", "OR", "REPLACE", "DATABASE"), w.skip("CREATE", "OR", "REPLACE", "SCHEMA"):
 		return effect{verb: replaces, tables: []tableName{{database: w.table("").name}}, how: "was dropped with its database"}
 	case w.skip("DROP", "INDEX"):

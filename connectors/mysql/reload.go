@@ -126,7 +126,11 @@ func (c *changes) replace(ctx context.Context, t *table, e effect) error {
 	if !fresh {
 		return nil
 	}
-	at, err := c.reloadOrStop(ctx, t, at, drift{cause: fmt.Sprintf("table %s %s", t, e.how), sweeps: true, needsPerson: e.how != renamed})
+	cause := fmt.Sprintf("table %s %s", t, e.how)
+	if e.how == wasDropped {
+		cause += ". If it is not created again, remove it from the option tables instead"
+	}
+	at, err := c.reloadOrStop(ctx, t, at, drift{cause: cause, sweeps: true, needsPerson: e.how != renamed})
 	if err == nil {
 		c.mark(at)
 	}

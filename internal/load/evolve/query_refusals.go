@@ -106,17 +106,20 @@ func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
 	if isReadable {
 		choices = append(choices, strings.Join(renames, " ")+" keeps the stored values: "+effects.rename)
 	}
+	prefersRename := last != nil && emitsChanges(last) && !o.Unused && isReadable && onlyStoresItsTable(last)
+	if prefersRename {
+		slices.Reverse(choices)
+	}
 	if effects.reset != "" {
 		choices = append(choices, strings.Join(resets, " ")+" starts it empty: "+effects.reset)
 	}
 	sentences := slices.Concat([]string{strings.Join(slices.Compact(changes), "; ")}, d.lostArguments(o), d.newSinkKey(o, last))
 	d.fail("%s: %s. Add one of these flags:\n    %s", o.ID, strings.Join(sentences, ". "), strings.Join(choices, "\n    "))
 	switch {
-	case last == nil || !emitsChanges(last):
-	case o.Unused:
-		return strings.Join(resets, " ")
-	case isReadable && onlyStoresItsTable(last):
+	case prefersRename:
 		return strings.Join(renames, " ")
+	case last != nil && emitsChanges(last) && o.Unused:
+		return strings.Join(resets, " ")
 	}
 	return rebuild
 }
