@@ -33,4 +33,14 @@ type Waiting struct {
 	Since uint64 `json:"since,omitempty"`
 	// Snapshots is the gstorm.ResnapshotID of the last request for new snapshots of all tables that the sink copies.
 	Snapshots string `json:"snapshots,omitempty"`
+	// FirstWritten has the earliest time that the task has written in each of some fields; nil: it does not note them.
+	FirstWritten map[string]string `json:"first_written,omitzero"`
+}
+
+// WrittenTimes returns FirstWritten, which is empty and not nil if the name has had no group.
+func (w *Waiting) WrittenTimes() map[string]string {
+	if w.FirstWritten == nil && (w.Open || w.Next <= 1) {
+		return map[string]string{}
+	}
+	return w.FirstWritten
 }

@@ -129,7 +129,7 @@ func (w *databaseWriter) warnOfOldRows(ctx context.Context, changes []*Change) e
 			w.changes.log.Warn("the table has rows before the sink's first batch, and those that this run's result lacks will stay: empty it first, and run the job with --state",
 				slog.String("table", c.Table.ID))
 		default:
-			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: one more run with --rebuild NAME --write, where NAME is this sink, removes them, or --resnapshot for a copy. "+
+			w.changes.log.Warn("the table has rows before the sink's first batch. If the job has started with empty state, those that its source no longer has will stay: one more run with --rebuild NAME --write, where NAME is this sink, removes them (with --accept deletes also those that are older than all results), or --resnapshot for a copy. "+
 				"But if input has expired, these rows are all that is left of it, and totals are overwritten with those of the rest: restore the former state or that input, and rebuild",
 				slog.String("table", c.Table.ID))
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/acker"
@@ -39,6 +40,7 @@ type writerBolt struct {
 	// replayed has recent dead letters by their values, so that one keeps its ID if it is refused again. The same goroutine uses it.
 	replayed     map[string]*tree.Kept
 	keyedLetters map[string]keyedLetter
+	hasNewTuples atomic.Bool // the outbox has got tuples in this run
 
 	calls   sync.Mutex    // held during calls of the sink, because they come one at a time; guards all below and the emitter
 	emitted []emit.Routed // by the current call
@@ -54,9 +56,10 @@ func newWriterBolt(b *nativeBolt, writer gstorm.Writer, t *tree.Tracker) *writer
 	if b.Env.Plan.TakesTransactions(b.Component) {
 		w.outbox.KeepWhole()
 	}
-	if b.Env.Plan.Corrects(b.Component.ID) {
+	if b.Env.Plan.CorrectingExit(b.Component.ID) != nil {
 		w.outbox.ExpectCorrection()
 	}
+	w.outbox.NoteTimesOf(b.Env.Plan.TimeFieldsOf(b.Component))
 	w.outbox.ExpectSnapshots(b.Env.Plan.SnapshotsFor(b.Component))
 	if copied, is := writer.(sinkorder.Copy); is {
 		if spout := b.Env.Plan.CopiedSpout(b.Component); spout != nil {
@@ -164,6 +167,7 @@ func (b *writerBolt) keepBatch() bool {
 		return false
 	}
 	start, c := b.Env.Clock(), &b.cursor
+	b.hasNewTuples.Store(true)
 	b.outbox.BeginBatch()
 	c.Begin(batch)
 	for c.NextPart(0) {
@@ -324,6 +328,7 @@ func (b *writerBolt) call(ctx context.Context, c gstorm.Commit, tuples []*gstorm
 	if ordered, ok := b.writer.(sinkorder.Sink); ok {
 		ordered.Follow(b.outbox.Earlier())
 	}
+	b.outbox.NoteTimes(tuples)
 	b.Busy.Start()
 	b.sink.beginOther()
 	b.sink.writer = b

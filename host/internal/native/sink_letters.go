@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm/host/internal/sink"
 	"github.com/gstorm/gstorm/host/internal/tree"
 	"github.com/gstorm/gstorm/internal/model/sinkorder"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/value/badtuple"
 )
@@ -33,6 +34,9 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 			continue
 		case errors.Is(refused[i], sinkorder.ErrWaits):
 			u.Failures--
+		case b.isSuperseded(t):
+			b.WarnOnce("superseded "+b.Component.ID, 0, "the target refuses rows from before the rebuild, which are dropped because the rebuild computes them again")
+			u.Dead = true
 		case badtuple.Is(refused[i]) && b.Letters.List == nil:
 			b.Lose(1, report.LossReason(b.causeOf(refused[i])))
 			u.Dead = true
@@ -58,6 +62,15 @@ func (b *writerBolt) refuse(g *sink.Group, refused gstorm.TupleErrors, givenUp i
 	}
 	b.outdateLetters(g, refused, dead)
 	return b.outbox.Retry(unwritten)
+}
+
+// isSuperseded reports whether a rebuild computes the row of an unwritten tuple again. That rebuild waits until the sink has none left.
+func (b *writerBolt) isSuperseded(t *gstorm.Tuple) bool {
+	exit := b.Env.Plan.CorrectingExit(b.Component.ID)
+	if exit == nil || !exit.Prunes || b.hasNewTuples.Load() {
+		return false
+	}
+	return exit.Range == nil || timerange.OfRow(t, exit.Range.Field) >= exit.Range.From
 }
 
 // nameRefused logs the values of the first tuple that the target refuses. It has no dead letter yet, and a stored tuple has no position.

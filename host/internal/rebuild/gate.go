@@ -172,10 +172,11 @@ func (g *gate) prepare(ctx context.Context) {
 
 func (g *gate) prune(ctx context.Context) (deleted int64, err error) {
 	var bound *history.Bound
-	if from := g.deletesFrom(); from == timerange.None {
-		return 0, nil
-	} else if from != timerange.Beginning {
-		bound = g.exit.Range.Bound(from)
+	if g.exit.Range != nil {
+		var deletes bool
+		if bound, deletes = g.exit.Range.DeleteBound(g.earliest); !deletes {
+			return 0, nil
+		}
 	}
 	records := func(yield func([]byte) bool) {
 		goesOn := true

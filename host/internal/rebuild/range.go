@@ -7,7 +7,6 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/timerange"
-	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // This file has what a gate does for plan.Exit.Range.
@@ -15,14 +14,7 @@ import (
 // earliestKey is the key under which a gate stores gate.earliest.
 const earliestKey = `["earliest"]`
 
-// timeOf returns the time of a result. One without a time is before all others, so a range never has it.
-func (g *gate) timeOf(t *gstorm.Tuple) int64 {
-	value, _ := t.Value(g.exit.Range.Field) // without the field it has no time
-	if at, ok := timerange.TimeOf(packed.Portable(value)); ok {
-		return at
-	}
-	return timerange.Beginning
-}
+func (g *gate) timeOf(t *gstorm.Tuple) int64 { return timerange.OfRow(t, g.exit.Range.Field) }
 
 // noteTime reports whether a result of the history may be in the range.
 func (g *gate) noteTime(t *gstorm.Tuple) bool {

@@ -54,6 +54,7 @@ type sealedValue struct {
 	since         uint64
 	target        string
 	snapshots     string
+	firstWritten  map[string]string
 	groups        []*Group
 	open, deleted bool
 }
@@ -77,6 +78,10 @@ func (v *sealedValue) text() json.RawMessage {
 	}
 	if v.snapshots != "" {
 		text = append(jsontext.AppendString(append(text, `"snapshots":`...), v.snapshots), ',')
+	}
+	if v.firstWritten != nil {
+		times, _ := json.Marshal(v.firstWritten) // it has only strings
+		text = fmt.Appendf(text, `"first_written":%s,`, times)
 	}
 	text = append(text, `"groups":[`...)
 	for i, g := range v.groups {

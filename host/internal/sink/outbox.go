@@ -21,6 +21,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/notify"
 	"github.com/gstorm/gstorm/host/internal/stored"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/value/packed"
 	"github.com/gstorm/gstorm/state"
 )
@@ -49,6 +50,8 @@ type Outbox struct {
 	corrected bool   // see ExpectCorrection
 	snapshots string // see ExpectSnapshots
 
+	timeFields []string // see NoteTimesOf
+
 	mu        sync.Mutex  // guards all below
 	own       *sender     // nil before name is called
 	senders   []*sender   // also those of former tasks and folders, whose groups this task writes
@@ -66,6 +69,8 @@ type Outbox struct {
 	trouble   string          // why the last call of the sink has failed; "": it has not
 	stalled   time.Time       // see stats.Sink.Since
 	succeeded bool            // see stats.Sink.Wrote
+
+	firstWritten timerange.FirstWritten // nil: there are no timeFields; once the run has started, it is replaced and not changed
 
 	Decided chan struct{} // holds one element when groups have become ready
 	Room    chan struct{} // holds one element when the outbox may no longer be full
@@ -146,6 +151,7 @@ func (o *Outbox) Restore(change *state.Change) error {
 		}
 		return err
 	}
+	o.firstWritten.Merge(value.WrittenTimes(), o.timeFields)
 	s := o.sender(names[0])
 	s.next, s.snapshots = value.Next, value.Snapshots
 	s.history = history{target: value.Target, since: value.Since, recorded: value.Recorded, written: value.Next - 1 - uint64(len(value.Groups)), reach: value.Next - 1}
@@ -276,11 +282,14 @@ func (o *Outbox) Seal(now int64) iter.Seq[state.Change] {
 	o.sealed, o.next, o.awaited = append(o.sealed, o.next...), nil, false
 	o.gone, o.letters = append(o.gone, o.letters...), nil
 	notify.Send(o.Room)
+	if mayDeleteTimes := len(o.firstWritten) > 0 && slices.ContainsFunc(o.senders, func(s *sender) bool { return s.changed && o.isForeign(s) }); mayDeleteTimes {
+		o.own.changed = true
+	}
 	for _, s := range o.senders {
 		if !s.changed {
 			continue
 		}
-		v := sealedValue{key: `["` + s.name + `"]`, next: s.next, recorded: s.recorded, since: s.since, target: s.target, snapshots: s.snapshots}
+		v := sealedValue{key: `["` + s.name + `"]`, next: s.next, recorded: s.recorded, since: s.since, target: s.target, snapshots: s.snapshots, firstWritten: o.firstWritten}
 		v.groups = slices.DeleteFunc(slices.Clone(o.sealed), func(g *Group) bool { return g.Commit.Writer != s.name })
 		s.changed = false
 		if len(v.groups) == 0 && o.isForeign(s) && (s.compared || !o.hasHistory(s)) {

@@ -212,6 +212,12 @@ func (p *Plan) convertValue(c *state.Change, t *transfer, name string, r route) 
 // would repeat numbers otherwise, and its batches would be skipped as duplicates.
 func (t *transfer) convertOutbox(c *state.Change, r route, put func(*state.Change, bool)) {
 	w := waiting(c)
+	if isRenamed := t.to != "" && t.to != c.Component; isRenamed && w.Tuples == 0 && len(w.FirstWritten) > 0 {
+		times := *c
+		times.Component, times.Key = t.to, `["renamed-`+strings.TrimPrefix(c.Key, `["`) // no task has this name, so the sink takes it over and deletes it
+		times.Value = encode(state.Waiting{Next: 1, Groups: []json.RawMessage{}, FirstWritten: w.FirstWritten})
+		put(&times, true)
+	}
 	if w.Tuples == 0 || r.component == c.Component {
 		put(c, w.Tuples == 0 || r.used)
 		return

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
@@ -38,6 +39,7 @@ type holdings struct {
 	ended     bool                       // see plan.EndOfInputKey
 	hasFloor  bool                       // see plan.FloorKey
 	behind    bool                       // see plan.BehindKey
+	written   []timerange.FirstWritten   // by the tasks of a sink
 }
 
 type size struct{ values, bytes uint64 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -22,6 +23,10 @@ func (h *holdings) noteForRebuild(c *state.Change) {
 			h.cut = map[string]json.RawMessage{}
 		}
 		h.cut[strings.Clone(c.Key)] = slices.Clone(c.Value)
+	case c.State == state.Outbox:
+		if w := waiting(c); w != nil {
+			h.written = append(h.written, w.WrittenTimes())
+		}
 	case c.State == state.Time && c.Key == plan.EndOfInputKey:
 		h.ended = true
 	case c.State == state.Time && c.Key == selection.NoKey:
@@ -33,6 +38,15 @@ func (h *holdings) noteForRebuild(c *state.Change) {
 		h.behind = h.behind || err == nil
 		h.hasFloor = h.hasFloor || isFloor(c)
 	}
+}
+
+// firstWritten returns the earliest value of a field that a sink has written; "": it is not known.
+func (h *holdings) firstWritten(field string) string {
+	all := timerange.FirstWritten{}
+	for _, ofTask := range h.written {
+		all.Merge(ofTask, []string{field})
+	}
+	return all[field]
 }
 
 // holdsNoWindow reports whether a bolt has stored nothing but its own watermark.

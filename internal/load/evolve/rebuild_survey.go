@@ -107,6 +107,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		p.giveUpFills(s, strict)
 		return
 	}
+	p.keepForeignRows()
 	for _, exit := range p.rebuild.Exits {
 		row := slices.IndexFunc(p.Rows, func(r Row) bool { return r.State == exit.To && r.Plan == IsCorrected })
 		switch {
@@ -123,6 +124,19 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	}
 }
 
+// keepForeignRows keeps each sink from deleting the rows that are older than all which it has written. Captured tables have their whole history.
+func (p *Plan) keepForeignRows() {
+	if isOfSnapshots := len(p.snapshots) > 0 && len(p.snapshots) == len(p.rebuild.Replays); isOfSnapshots || p.accepted.Has(consent.Deletes) {
+		return
+	}
+	for _, r := range p.results {
+		if exit := p.rebuild.UpsertingExit(r.output); exit != nil && exit.Prunes && r.firstWritten != "" {
+			exit.Range = cmp.Or(exit.Range, &timerange.Range{Column: *r.time, From: timerange.Beginning})
+			exit.Range.FirstWritten = r.firstWritten
+		}
+	}
+}
+
 // describeDeletes returns a clause about the rows that a sink loses. r may be nil.
 func describeDeletes(r *timerange.Range) string {
 	switch {
@@ -130,6 +144,8 @@ func describeDeletes(r *timerange.Range) string {
 		return "all its other rows are deleted"
 	case r.HasGaps:
 		return fmt.Sprintf("its other rows are only deleted after the earliest %s that the history gives", r.Field)
+	case r.ReachesForeignRows():
+		return fmt.Sprintf("its other rows are deleted from %s %s on. This job has written no older ones, so those need %s", r.Field, r.FirstWritten, consent.Deletes.Flag())
 	}
 	return "its other rows of that range are deleted"
 }
@@ -200,10 +216,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	precedesWrite := false // a range begins before the last file that is gone was written
 	var cutAt int64        // the time of --since, if it is inside of a period that may lack input
 	for _, r := range p.results {
-		var exit *plan.Exit
-		if i := slices.IndexFunc(p.rebuild.Exits, func(e plan.Exit) bool { return e.To == r.output && e.Upserts }); i >= 0 {
-			exit = &p.rebuild.Exits[i]
-		}
+		exit := p.rebuild.UpsertingExit(r.output)
 		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > max(missing.until, missing.holeWritten) && !missing.hasEdits
 		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps && !isWhole(exit.Range, missing) {
 			isLimited, cutAt = false, exit.Range.Asked

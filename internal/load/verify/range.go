@@ -29,6 +29,7 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 	}
 	earliest := result.Earliest.Field + " " + result.Earliest.Value
 	hasOlder, hasLater := extraRowsAround(o.Tables, result.Earliest)
+	hasOlder = hasOlder && (o.hasGaps || !v.hasOnlyOwnRows(o))
 	o.hasOlderRows = hasOlder || slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.HasOlderRows })
 	o.afterFirst, o.isAfterBeginning = result.Next.Value, !v.beginsBefore(o, result.Next)
 	hasLater = hasLater && v.beginsBefore(o, result.Earliest) // otherwise --since says that the later rows have their input
@@ -48,6 +49,23 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 		o.reliableFrom = result.Next.Value
 		o.Notes = append(o.Notes, fmt.Sprintf("it has rows from before %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone%s", earliest, v.wholeAdvice(o)))
 	}
+}
+
+// hasOnlyOwnRows reports whether no row of a table is older than the first one that the job is known to have written.
+func (v *verification) hasOnlyOwnRows(o *Output) bool {
+	exit := v.exitWithRange(o)
+	if exit == nil || !exit.Range.ReachesForeignRows() {
+		return false
+	}
+	hasOlder, _ := extraRowsAround(o.Tables, &history.Bound{Field: exit.Range.Field, Value: exit.Range.FirstWritten})
+	return !hasOlder && !slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.HasOlderRows })
+}
+
+// deletesForeignRows reports whether the user wants the repair of an output to delete rows that are older than all which the job has written.
+func (v *verification) deletesForeignRows(o *Output) bool {
+	exit := v.exitWithRange(o)
+	reachesThem := exit != nil && exit.Range.ReachesForeignRows()
+	return reachesThem && v.accepts(consent.Deletes) && !o.hasGaps && !v.hasOnlyOwnRows(o)
 }
 
 // shareDoubtOfBeginning protects the other tables of a source if one has rows from before its history, as after a state was lost. Their first month,
@@ -165,7 +183,7 @@ func (v *verification) wholeAdvice(o *Output) string {
 	if o.hasGaps {
 		return ""
 	}
-	return ". This state knows of no input that is gone: if the table has no rows from before this state, as when you have only added a filter, verify with " + consent.Deletes.Flag()
+	return ". This state knows of no input that is gone: if the table has no right rows from before this state, verify with " + consent.Deletes.Flag()
 }
 
 // beginsBefore reports whether the range of an output begins before a time.

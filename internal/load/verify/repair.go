@@ -276,6 +276,9 @@ func (v *verification) rebuild(outputs []*Output) {
 			output.Notes = append(output.Notes, "the repair leaves the first rows of its range alone unless their input is known to be whole: if you know that, add "+consent.Gaps.Flag())
 		}
 	}
+	if slices.ContainsFunc(outputs, v.deletesForeignRows) {
+		reasons = append(reasons, consent.Deletes)
+	}
 	if reasons != nil {
 		v.addRepair("--accept", reasons.String())
 	}

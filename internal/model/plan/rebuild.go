@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -8,6 +9,8 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/timerange"
+	"github.com/gstorm/gstorm/internal/model/typed"
+	"github.com/gstorm/gstorm/internal/sql/value"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -115,10 +118,43 @@ type Exit struct {
 	Range *timerange.Range `json:"range,omitempty"`
 }
 
-// Corrects reports whether a sink is still to get the row of each key from the plan's rebuild.
-func (p *Plan) Corrects(sink string) bool {
-	isReplaying := p.Rebuild != nil && p.Rebuild.Progress.Phase == Replaying
-	return isReplaying && slices.ContainsFunc(p.Rebuild.Exits, func(e Exit) bool { return e.To == sink && e.Upserts })
+// CorrectingExit returns the exit by which a sink is still to get the row of each key from the plan's rebuild; nil: there is none.
+func (p *Plan) CorrectingExit(sink string) *Exit {
+	if isReplaying := p.Rebuild != nil && p.Rebuild.Progress.Phase == Replaying; !isReplaying {
+		return nil
+	}
+	return p.Rebuild.UpsertingExit(sink)
+}
+
+// UpsertingExit returns the exit that corrects an output by key; nil: there is none.
+func (r *Rebuild) UpsertingExit(output string) *Exit {
+	if i := slices.IndexFunc(r.Exits, func(e Exit) bool { return e.To == output && e.Upserts }); i >= 0 {
+		return &r.Exits[i]
+	}
+	return nil
+}
+
+// TimeFieldsOf returns the fields by which a rebuild may tell the age of the rows in a sink's table: the times in its key, or else all times.
+// It returns none for a copy, and for a sink that does not upsert.
+func (p *Plan) TimeFieldsOf(sink *Component) []string {
+	p = p.Visible()
+	sink = p.Component(sink.ID)
+	if sink == nil || sink.Implementation.Options["upsert"] == nil || len(sink.Inputs) != 1 || p.CopiedSpout(sink) != nil {
+		return nil
+	}
+	stream := p.Component(sink.Inputs[0].From).Outputs[cmp.Or(sink.Inputs[0].Stream, gstorm.DefaultStream)]
+	isTime := func(types gstorm.Types, field string) bool {
+		kind := typed.Of(types, field).Kind
+		return kind == value.TimestampKind || kind == value.DateKind
+	}
+	times := slices.DeleteFunc(slices.Clone(stream.Fields), func(field string) bool {
+		return !isTime(stream.Types, field) && !isTime(stream.Inferred, field) && field != "window_start" && field != "window_end"
+	})
+	key := Names(sink.Implementation.Options["upsert"])
+	if inKey := slices.DeleteFunc(slices.Clone(times), func(field string) bool { return !slices.Contains(key, field) }); len(inKey) > 0 {
+		return inKey
+	}
+	return times
 }
 
 // StaleKey returns the key under which a gate stores that a view has a row of the former version.

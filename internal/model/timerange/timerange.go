@@ -11,8 +11,10 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/value/eventtime"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // Times are in milliseconds since 1970. A date has that of its beginning in UTC.
@@ -99,6 +101,8 @@ type Range struct {
 	IsNearGap bool `json:"near_gap,omitempty"`
 	// SkipsEarliest says that the rows with the earliest time are not written.
 	SkipsEarliest bool `json:"skips_earliest,omitempty"`
+	// FirstWritten is the value of the field in the sink's FirstWritten. Rows that are before it, and before all results, are not deleted.
+	FirstWritten string `json:"first_written,omitempty"`
 }
 
 var beginsWithDate = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
@@ -131,6 +135,15 @@ var usualFormat, _ = eventtime.NewFormat("", "") // it has no errors
 func TimeOf(value any) (at int64, ok bool) {
 	at, err := usualFormat.Parse(value)
 	return at, err == nil
+}
+
+// OfRow returns the time in a field of a result. One without a time has Beginning, so the range of --since never has it.
+func OfRow(t *gstorm.Tuple, field string) int64 {
+	value, _ := t.Value(field) // without the field it has no time
+	if at, ok := TimeOf(packed.Portable(value)); ok {
+		return at
+	}
+	return Beginning
 }
 
 // WritesFrom returns the time of the first rows that are written, given the earliest time of all results.

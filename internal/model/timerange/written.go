@@ -1,0 +1,81 @@
+package timerange
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/gstorm/gstorm/internal/model/history"
+)
+
+// FirstWritten has the earliest value that a sink has got for each of some fields with times, over the whole life of its state. Older rows
+// of its table were imported, or written with a state that is lost, so no rebuild could compute them. Checkpoints store it.
+//
+// It is empty before the first row. A field has "" if its earliest value is not known.
+type FirstWritten map[string]string
+
+// boundText matches the times that all databases compare. Its groups leave out the fraction of a second, which a column may not keep.
+var boundText = regexp.MustCompile(`^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(?:\.\d+)?(Z|[+-]\d\d:\d\d)?$`)
+
+// Add notes the value of a field in a row. It keeps no memory of the value.
+func (w FirstWritten) Add(field string, value any) {
+	text, _ := value.(string) // other values make the earliest one unknown
+	earliest, hasRows := w[field]
+	if hasRows && (earliest == "" || text == earliest || isOfLaterDay(text, earliest)) {
+		return
+	}
+	parts := boundText.FindStringSubmatch(text)
+	if _, isTime := TimeOf(text); parts == nil || !isTime {
+		w[field] = ""
+	} else if !hasRows || isBefore(text, earliest) {
+		w[field] = strings.Clone(parts[1] + parts[2])
+	}
+}
+
+// isOfLaterDay is a quick comparison, which ignores zones: the rows of a sink have about the same one.
+func isOfLaterDay(text, earliest string) bool {
+	const length = len(time.DateOnly)
+	return len(text) >= length && text[4] == '-' && text[:length] > earliest[:length]
+}
+
+func isBefore(text, other string) bool {
+	at, _ := TimeOf(text) // the callers have checked both
+	otherAt, _ := TimeOf(other)
+	return at < otherAt
+}
+
+// Merge adds what another task or run of the sink has stored, as far as some fields go. stored is nil if it has written rows without noting
+// their times, as 0.4 does.
+func (w FirstWritten) Merge(stored FirstWritten, fields []string) {
+	if hasNoRows := stored != nil && len(stored) == 0; hasNoRows {
+		return
+	}
+	for _, field := range fields {
+		w.Add(field, stored[field])
+	}
+}
+
+// ReachesForeignRows reports whether the range begins before the first row that its sink is known to have written.
+func (r *Range) ReachesForeignRows() bool {
+	first, isKnown := TimeOf(r.FirstWritten)
+	return isKnown && r.From < first
+}
+
+// DeleteBound returns the lowest value of the rows that are deleted, given the earliest time of all results; nil: all rows are concerned.
+// deletes is false if none is.
+func (r *Range) DeleteBound(earliest int64) (bound *history.Bound, deletes bool) {
+	from := r.DeletesFrom(earliest)
+	if from == None {
+		return nil, false
+	}
+	first, isKnown := TimeOf(r.FirstWritten)
+	switch {
+	case isKnown && from < first && first <= earliest:
+		return &history.Bound{Field: r.Field, Value: r.FirstWritten}, true // as it was written, because an edit may have changed the zone
+	case isKnown && from < earliest && earliest < first:
+		return r.Bound(time.UnixMilli(earliest).Truncate(time.Second).UnixMilli()), true
+	case from == Beginning:
+		return nil, true
+	}
+	return r.Bound(from), true
+}
