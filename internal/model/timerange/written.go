@@ -21,27 +21,24 @@ var boundText = regexp.MustCompile(`^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)
 func (w FirstWritten) Add(field string, value any) {
 	text, _ := value.(string) // other values make the earliest one unknown
 	earliest, hasRows := w[field]
-	if hasRows && (earliest == "" || text == earliest || isOfLaterDay(text, earliest)) {
+	if hasRows && (earliest == "" || isPlainlyNoEarlier(text, earliest)) {
 		return
 	}
-	parts := boundText.FindStringSubmatch(text)
-	if _, isTime := TimeOf(text); parts == nil || !isTime {
-		w[field] = ""
-	} else if !hasRows || isBefore(text, earliest) {
+	at, isTime := TimeOf(text)
+	if first, _ := TimeOf(earliest); isTime && hasRows && at >= first {
+		return
+	}
+	w[field] = ""
+	if parts := boundText.FindStringSubmatch(text); parts != nil && isTime {
 		w[field] = strings.Clone(parts[1] + parts[2])
 	}
 }
 
-// isOfLaterDay is a quick comparison, which ignores zones: the rows of a sink have about the same one.
-func isOfLaterDay(text, earliest string) bool {
-	const length = len(time.DateOnly)
-	return len(text) >= length && text[4] == '-' && text[:length] > earliest[:length]
-}
-
-func isBefore(text, other string) bool {
-	at, _ := TimeOf(text) // the callers have checked both
-	otherAt, _ := TimeOf(other)
-	return at < otherAt
+// isPlainlyNoEarlier compares two times without parsing them, which settles nearly all rows: they have the same form and zone.
+func isPlainlyNoEarlier(text, earliest string) bool {
+	length := min(len(earliest), len(time.DateTime))
+	hasSameForm := len(text) >= length && text[4] == '-' && strings.HasSuffix(text, earliest[length:])
+	return hasSameForm && text[:length] >= earliest[:length]
 }
 
 // Merge adds what another task or run of the sink has stored, as far as some fields go. stored is nil if it has written rows without noting
