@@ -96,6 +96,7 @@ type result struct {
 	isOfWindows   bool              // see Plan.IsOfWindows
 	reach         time.Duration     // see job.Traits.Reach
 	hasOwnPeriod  bool              // the user's code computes its time, so a row may cover more than a day
+	mayBeRecord   bool              // each row is the one of its key with the highest value; see job.Traits.KeepsHighest
 	totalsCalls   bool              // see Plan.TotalsCalls
 	allTimeStep   string            // see job.Traits.AllTimeStep
 	keepers       map[string]string // see rowKeepers
@@ -103,12 +104,12 @@ type result struct {
 
 // noteResult adds the result of an exit to the plan, and gives the exit the range of --since.
 func (r *rebuilding) noteResult(exit *plan.Exit) result {
-	aggregates, accumulates, allTimeStep := false, false, ""
+	aggregates, accumulates, keepsHighest, allTimeStep := false, false, false, ""
 	var reach time.Duration
 	for _, id := range r.upstream(exit.From) {
 		n, traits := r.part(id), r.traitsOf(id)
 		counts := n.Kind == "count" || n.Class == "persistent_aggregate"
-		aggregates = aggregates || counts || traits.Aggregates
+		aggregates, keepsHighest = aggregates || counts || traits.Aggregates, keepsHighest || traits.KeepsHighest
 		accumulates = accumulates || traits.Accumulates || len(n.States) > 0 && !counts
 		allTimeStep, reach = cmp.Or(allTimeStep, traits.AllTimeStep), reach+traits.Reach
 		if n.Kind == "join" {
@@ -124,6 +125,7 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	found.totalsCalls = (aggregates || accumulates) && slices.ContainsFunc(r.upstream(exit.From), isCode)
 	found.isOfWindows, found.keepers = r.afterWindows(exit.From), r.rowKeepers(exit.From, found.hasState)
 	found.isTotal = accumulates || aggregates && found.time == nil
+	found.mayBeRecord = keepsHighest && !found.hasState
 	if found.time != nil {
 		found.hasOwnPeriod = aggregates && found.time.Period == timerange.Period{} && r.isComputedByCode(exit.From, found.time.Field)
 		isDatabase := to.of.Implementation.Options["upsert"] != nil

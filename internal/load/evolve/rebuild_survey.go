@@ -75,17 +75,17 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	}
 	var missing gaps
 	for _, spout := range slices.Sorted(maps.Keys(p.rebuild.Replays)) {
-		extent := p.surveySource(s, spout, strict)
+		extent, n := p.surveySource(s, spout, strict), find(p.described.Parts, spout)
 		if len(extent.Missing) > 0 {
 			missing.spouts = append(missing.spouts, spout)
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
-			missing.noteHole(p.repairs[spout], extent)
+			missing.noteHole(p.repairs[spout], extent, n != nil && n.Lost != nil)
 			missing.written = max(missing.written, extent.GoneWritten)
 		}
 		missing.present = max(missing.present, extent.Latest)
-		if n := find(p.described.Parts, spout); n != nil && n.Lost != nil {
+		if n != nil && n.Lost != nil {
 			missing.noteEarlierReset(n)
 		}
 	}
@@ -168,14 +168,14 @@ type gaps struct {
 }
 
 // noteHole notes the part of a spout's history that retention can't explain. It may be inside a range, whatever --since says.
-// repair is plan.Plan.RepairFlags of the spout.
-func (g *gaps) noteHole(repair string, extent history.Extent) {
+// repair is plan.Plan.RepairFlags of the spout. hasLostFiles says that files had expired before its last reset, which the extent does not know.
+func (g *gaps) noteHole(repair string, extent history.Extent, hasLostFiles bool) {
 	if extent.Hole == "" {
 		return
 	}
 	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, run the job with %s,%s %s",
 		extent.Hole, consent.Gaps.Flag(), consent.Deletes, repair)
-	if extent.HasExpired {
+	if extent.HasExpired || hasLostFiles {
 		g.hole += " and a --since after the files that have expired"
 		g.alsoExpired = true
 	}
@@ -233,7 +233,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 			p.limitDeletes(exit, r, missing)
 		}
 	}
-	if deletesAll := p.accepted.Has(consent.Deletes) && p.since == ""; deletesAll && missing.alsoExpired && canLimit {
+	if deletesAll := p.accepted.Has(consent.Deletes) && p.since == ""; deletesAll && missing.alsoExpired && p.takesSince() {
 		p.Refusals = append(p.Refusals, fmt.Sprintf("%s would delete the rows of the files that have expired, and not only those of the file that was removed among the others: "+
 			"add a --since after the expired ones, or before them to delete their rows too", consent.Deletes.Flag()))
 	}
@@ -272,6 +272,13 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
+}
+
+// takesSince reports whether --since would limit a result of the rebuild, and would be refused for none.
+func (p *Plan) takesSince() bool {
+	isLimited := func(r result) bool { return r.time != nil && !r.isTotal }
+	isRefused := func(r result) bool { return r.time == nil && !r.isTotal }
+	return slices.ContainsFunc(p.results, isLimited) && !slices.ContainsFunc(p.results, isRefused)
 }
 
 // beginAtSince leaves out of an exit's range the period that has begun before --since.
@@ -330,8 +337,8 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("your code computes the %s of %s, and the history lacks a part of the present month. That does no harm to rows of days. "+
 			"The row of a week or month that is still open would stay unfinished: then restore the input, or leave it out of the rebuild", floor.Field, plan.ShortName(exit.To))})
 	}
-	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one would lack input, so it becomes a dead letter: "+
-		"if such rows can come, restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
+	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one may lack input, so it becomes a dead letter: "+
+		"if such rows can come, choose the earliest --since whose input is whole, or restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
 }
 
 // siblingAdvice returns the sentences of warnOfSiblings for the end of a refusal, because a refused plan shows no warnings.
@@ -347,6 +354,9 @@ func (p *Plan) doubtTotals() {
 		} else if r.allTimeStep != "" {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new, or lacks its partners. "+
 				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})
+		} else if r.mayBeRecord {
+			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has the row of each key with the highest value. That does no harm if the value is a version. "+
+				"If it is an amount or a score, the highest one may be in the input that is gone", plan.ShortName(r.output))})
 		}
 	}
 }

@@ -94,7 +94,7 @@ func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
 	if lost == nil {
 		return
 	}
-	missing.noteHole(p.repairs[spout], extent)
+	missing.noteHole(p.repairs[spout], extent, earlier != nil)
 	missing.noteLost(spout, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(clauses)), lost)
 	missing.present = max(missing.present, extent.Latest)
 	if p.accepted.Has(consent.Deletes) { // the files should never have counted, except for expired ones before a range

@@ -40,6 +40,8 @@ type Traits struct {
 	AllTimeStep string
 	// RowKeeper describes a step that keeps rows of any age for later ones to meet or replace: a join without bounds, or the latest row of each key; "": there is none.
 	RowKeeper string
+	// KeepsHighest says that a step keeps the row of each key with the highest value that is no time. That may be a version, or an all-time record.
+	KeepsHighest bool
 	// Reach is how far the times of the rows that its joins with bounds combine can lie apart.
 	Reach time.Duration
 	// Window is the period of its last windows, also if that is a day or less.
@@ -188,6 +190,19 @@ func (t *Traits) doubt(reason consent.Reason, clause string) {
 	}
 }
 
+// addTop adds the traits of a step that ranks rows. One that chooses a single row for each key, as deduplication does, gives no aggregates.
+func (t *Traits) addTop(step *operator.Top, about string) {
+	isAllTime := !step.Windowed && !step.KeyHasTime
+	choosesOneRow := isAllTime && step.Limit == 1
+	t.Windows, t.Aggregates = t.Windows || step.Windowed, t.Aggregates || !step.Windowed && !choosesOneRow
+	switch keepsHighest := choosesOneRow && len(step.Order) > 0 && step.Order[0].Descending; {
+	case keepsHighest:
+		t.RowKeeper, t.KeepsHighest = "the latest row of each key", t.KeepsHighest || !step.OrdersByTime
+	case isAllTime:
+		t.AllTimeStep = about
+	}
+}
+
 // add adds the traits of a node and its inputs.
 func (t *Traits) add(n *operator.Node) {
 	var ttl *operator.TTL
@@ -198,13 +213,8 @@ func (t *Traits) add(n *operator.Node) {
 			t.AllTimeStep = n.About
 		}
 	case *operator.Top:
-		t.Windows, t.Aggregates, ttl = t.Windows || step.Windowed, t.Aggregates || !step.Windowed, step.TTL
-		keepsLatest := step.Limit == 1 && len(step.Order) > 0 && step.Order[0].Descending
-		if isAllTime := !step.Windowed && !step.KeyHasTime; isAllTime && keepsLatest {
-			t.RowKeeper = "the latest row of each key"
-		} else if isAllTime {
-			t.AllTimeStep = n.About
-		}
+		t.addTop(step, n.About)
+		ttl = step.TTL
 	case *operator.Over:
 		t.Accumulates = true
 	case *operator.Join:

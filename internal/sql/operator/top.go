@@ -25,8 +25,8 @@ type Top struct {
 	Order     []Sort
 	Ranking   Ranking
 	Limit     int64
-	// KeyHasTime says that a column of Partition is a timestamp or a date.
-	KeyHasTime bool
+	// KeyHasTime says that a column of Partition is a timestamp or a date, and OrdersByTime that the first one of Order is.
+	KeyHasTime, OrdersByTime bool
 	// Retracts is set if rows can be retracted. Those beyond the limit are then kept, and equal ones are ordered by their values.
 	// Otherwise they are ordered by arrival, or with LatestFirst by its reverse.
 	Retracts, LatestFirst bool

@@ -286,6 +286,7 @@ func (p *planner) top(r *relation, at int, partitionTerms, orderTerms []*term, o
 	var clock operator.Clock
 	if len(columns) > 0 {
 		clock, timed = p.clock(r, columns[0])
+		step.OrdersByTime = hasTime(columns[:1])
 	}
 	switch {
 	case end != nil:
