@@ -15,6 +15,7 @@ import (
 
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/connectors/internal/tableschema"
 )
 
 // readStatement handles what the binlog has as SQL.
@@ -204,4 +205,90 @@ func (types columnTypes) apply(c columnChange, strict, named bool) (how string) 
 		types[to] = cmp.Or(c.declared, before)
 	}
 	return how
+}
+
+// namingsAfter returns some namings with those of the statement.
+func (e effect) namingsAfter(before tableschema.Namings) tableschema.Namings {
+	for _, clause := range e.columns {
+		if mayExist := clause.from == "" && clause.conditional; clause.to != "" && !mayExist {
+			before = before.With(tableschema.Naming{From: clause.from, To: clause.to})
+		}
+	}
+	return before
+}
+
+// skipStatement passes a statement whose effect on a table is in the snapshot. The numbers of the other tables do not depend on snapshots.
+func (c *changes) skipStatement(t *table, e effect) {
+	at, fresh := c.next(nil)
+	before := at.Source.Namings[t.String()]
+	if now := e.namingsAfter(before); fresh && len(now) > len(before) {
+		c.mark(at.withNamings(t, now))
+	}
+}
+
+// namingsInBacklog returns sourceState.Namings with those of the unread binlog, for some tables that get a new snapshot. A snapshot can't tell
+// a renamed column from a dropped and an added one, so a copy would keep the former column with stale values. Tables are followed through their own renames.
+func (c *changes) namingsInBacklog(ctx context.Context, source sourceState, tables []*table) (map[string]tableschema.Namings, error) {
+	isNewOffset := source.Columns == nil
+	if isNewOffset || len(tables) == 0 || c.sent.Server != c.server || !capture.PolicyOf(c.task, c.values).Describes {
+		return source.Namings, nil
+	}
+	found := map[tableName]tableschema.Namings{}
+	err := c.eachUnreadStatement(ctx, func(e effect) {
+		if e.verb == alters {
+			name := c.folded(e.tables[0])
+			found[name] = e.namingsAfter(found[name])
+		}
+		for _, move := range e.moves {
+			moved := found[c.folded(move.from)]
+			delete(found, c.folded(move.from))
+			found[c.folded(move.to)] = moved
+		}
+	})
+	all := map[string]tableschema.Namings{}
+	maps.Copy(all, source.Namings)
+	for _, t := range tables {
+		if own := found[c.folded(t.tableName)]; len(own) > 0 {
+			all[t.String()] = slices.Concat(all[t.String()], own)
+		}
+	}
+	return all, err
+}
+
+// folded returns the same value for all names that the server takes for one table.
+func (c *changes) folded(name tableName) tableName {
+	if c.anyCase {
+		return tableName{strings.ToLower(name.database), strings.ToLower(name.name)}
+	}
+	return name
+}
+
+// eachUnreadStatement visits the statements between the offset and the end of the binlog, as far as these can be read. It decodes no rows.
+func (c *changes) eachUnreadStatement(ctx context.Context, visit func(effect)) error {
+	files, err := c.db.query(ctx, "SHOW BINARY LOGS")
+	if err != nil || len(files) == 0 {
+		return withGrant(err)
+	}
+	from := c.sent.position
+	if oldest := (position{files[0][0], firstEvent}); from.compare(oldest) < 0 {
+		from = oldest
+	}
+	end, err := visible(ctx, c.db)
+	if err != nil || from.compare(end) >= 0 {
+		return err
+	}
+	s, err := c.openStream(ctx, from, func(*replication.TableMapEvent) bool { return false })
+	if err != nil {
+		return err
+	}
+	err = s.scan(ctx, func(event *replication.BinlogEvent) bool {
+		if query, isQuery := event.Event.(*replication.QueryEvent); isQuery {
+			visit(effectOf(string(query.Schema), string(query.Query)))
+		}
+		return s.end.compare(end) >= 0
+	})
+	if unreadable(err) {
+		return nil
+	}
+	return err
 }

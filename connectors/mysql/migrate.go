@@ -41,7 +41,7 @@ func (c *changes) announce(t *table, at offset, altered []columnChange) {
 				own.Former = append(own.Former, clause.from)
 			}
 		}
-		own.Former = append(own.Former, at.Source.Namings[t.String()].formerNames(name)...)
+		own.Former = append(own.Former, at.Source.Namings[t.String()].FormerNames(name)...)
 		definition.Columns = append(definition.Columns, own)
 	}
 	c.defineCascades(t, at.Source.Links, &definition)

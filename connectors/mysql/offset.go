@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/broker"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/internal/capture"
+	"github.com/gstorm/gstorm/connectors/internal/tableschema"
 	"github.com/gstorm/gstorm/connectors/mysql/internal/cascade"
 )
 
@@ -69,16 +70,16 @@ type rowID struct {
 
 // sourceState is the part of an offset that rarely changes. Offsets share it, so it is copied for a change. Tables have their databases.
 type sourceState struct {
-	Columns    map[string]columnTypes `json:"columns"`              // by table
-	Requests   []string               `json:"requests,omitempty"`   // the IDs of --resnapshot that have taken effect
-	Resnapshot []string               `json:"resnapshot,omitempty"` // the tables that have a snapshot whatever the option start says
-	Truncate   []string               `json:"truncate,omitempty"`   // those whose truncate is still to be emitted, parents first
-	Replicated replicated             `json:"replicated,omitzero"`
-	Scope      capture.Scope          `json:"scope,omitzero"`
-	Reloads    capture.Reloads        `json:"reloads,omitempty"`
-	Links      cascade.Links          `json:"links,omitempty"`   // the foreign keys whose actions can reach the tables
-	Stale      []string               `json:"stale,omitempty"`   // the tables that await a repair, because such an action may have changed them
-	Namings    map[string]namings     `json:"namings,omitempty"` // by table, those that the definition before its snapshot has to tell
+	Columns    map[string]columnTypes         `json:"columns"`              // by table
+	Requests   []string                       `json:"requests,omitempty"`   // the IDs of --resnapshot that have taken effect
+	Resnapshot []string                       `json:"resnapshot,omitempty"` // the tables that have a snapshot whatever the option start says
+	Truncate   []string                       `json:"truncate,omitempty"`   // those whose truncate is still to be emitted, parents first
+	Replicated replicated                     `json:"replicated,omitzero"`
+	Scope      capture.Scope                  `json:"scope,omitzero"`
+	Reloads    capture.Reloads                `json:"reloads,omitempty"`
+	Links      cascade.Links                  `json:"links,omitempty"`   // the foreign keys whose actions can reach the tables
+	Stale      []string                       `json:"stale,omitempty"`   // the tables that await a repair, because such an action may have changed them
+	Namings    map[string]tableschema.Namings `json:"namings,omitempty"` // by table, those that the definition before its snapshot has to tell
 }
 
 // with returns the offset with another state.
@@ -93,6 +94,17 @@ func (o *offset) withColumns(t *table, types columnTypes) offset {
 	source := *o.Source
 	source.Columns = maps.Clone(source.Columns)
 	source.Columns[t.String()] = types
+	return o.with(source)
+}
+
+// withNamings returns the offset with other namings of a table.
+func (o *offset) withNamings(t *table, n tableschema.Namings) offset {
+	source := *o.Source
+	source.Namings = map[string]tableschema.Namings{}
+	maps.Copy(source.Namings, o.Source.Namings)
+	if source.Namings[t.String()] = n; len(n) == 0 {
+		delete(source.Namings, t.String())
+	}
 	return o.with(source)
 }
 

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gstorm/gstorm/connectors/internal/tableschema"
 )
 
 func TestFormerNamesFollowAColumnThroughItsRenames(t *testing.T) {
@@ -14,11 +16,11 @@ func TestFormerNamesFollowAColumnThroughItsRenames(t *testing.T) {
 		{"RENAME COLUMN a TO b; ADD IF NOT EXISTS b int", "b", "a"},
 		{"MODIFY a bigint; CHANGE a A int; DROP b", "a", ""},
 	} {
-		var n namings
+		var n tableschema.Namings
 		for clause := range strings.SplitSeq(c.clauses, ";") {
-			n = n.after(effectOf("db", "ALTER TABLE t "+clause).columns)
+			n = effectOf("db", "ALTER TABLE t "+clause).namingsAfter(n)
 		}
-		if got := strings.Join(n.formerNames(c.column), " "); got != c.want {
+		if got := strings.Join(n.FormerNames(c.column), " "); got != c.want {
 			t.Errorf("after %s, %s had the names %q, want %q", c.clauses, c.column, got, c.want)
 		}
 	}

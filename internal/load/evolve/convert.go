@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/load/evolve/internal/keytypes"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/query/job"
@@ -30,11 +31,11 @@ type transfer struct {
 	keepsOrigin bool // see history.Origin
 	keepsSlot   bool // its offsets become the result of history.ResetFrom
 
-	order    []int        // see keyOrder
-	retyping *retyping    // nil: no key has got a type
-	own      converter    // for the values that a built-in bolt keeps; nil: they stay as they are
-	whole    *job.Upgrade // in place of own, if they are converted together; see Plan.Finish
-	written  int64        // when the last of those was written
+	order    []int              // see keyOrder
+	retyping *keytypes.Retyping // nil: no key has got a type
+	own      converter          // for the values that a built-in bolt keeps; nil: they stay as they are
+	whole    *job.Upgrade       // in place of own, if they are converted together; see Plan.Finish
+	written  int64              // when the last of those was written
 }
 
 // route is where the values of a state go. The zero value deletes them.
@@ -48,7 +49,8 @@ type converter = func(key string, value json.RawMessage, put func(key string, va
 
 // prepareConversion sets how the keys and values of a part change. stored says whether it has values.
 func (d *deciding) prepareConversion(o, n *part, t *transfer, stored bool) {
-	t.order, t.retyping = keyOrder(o, n), newRetyping(o, n)
+	hasKeysInValues := o.Timers || o.Kind != codeKind && o.Kind != "count"
+	t.order, t.retyping = keyOrder(o, n), keytypes.NewRetyping(n.Key, o.KeyTypes, n.KeyTypes, n.Builtin, hasKeysInValues)
 	moved := !slices.Equal(o.Key, n.Key) || len(o.Sides) > 0 && !bytes.Equal(encode(o), encode(n))
 	switch o.Kind {
 	case "window":
@@ -201,7 +203,7 @@ func (p *Plan) convertValue(c *state.Change, t *transfer, name string, r route) 
 	for i, place := range t.order {
 		ordered[i] = values[place]
 	}
-	if changed, err := t.retyping.convert(c.State, ordered); err != nil || !changed && t.order == nil {
+	if changed, err := t.retyping.Convert(c.State, ordered); err != nil || !changed && t.order == nil {
 		return err
 	}
 	c.Key = string(saved.List(ordered))

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/evolve/internal/keytypes"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
@@ -158,7 +159,7 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 		}
 		d.Label = cmp.Or(strings.Join(names, ", "), stepOf(d))
 	}
-	d.KeyTypes, d.Filters = keyTypes(c, d.Key), countFilters(c.Fused)
+	d.KeyTypes, d.Filters = keytypes.Of(c, d.Key), countFilters(c.Fused)
 	d.Code, _, _ = c.Component.Config.Strings(gstorm.CallCode) // gstorm has written it
 	d.Arguments = flowsql.ArgumentsOf(c.Component.Config)
 	return d

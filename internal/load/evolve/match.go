@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/load/evolve/internal/keytypes"
 	"github.com/gstorm/gstorm/internal/query/job"
 )
 
@@ -266,7 +267,7 @@ func (m *matching) difference(o, n *part) *difference {
 		return &difference{"its key", false}
 	case !sameKey(o, n) && (o.stateful() || n.stateful() || o.Kind == codeKind):
 		return &difference{"its key", true}
-	case (o.stateful() || n.stateful()) && losesKeyType(o, n):
+	case (o.stateful() || n.stateful()) && keytypes.AreLost(o.Key, o.KeyTypes, n.KeyTypes):
 		return &difference{"the type of its key", true}
 	case o.Kind == "window" && !sharesAggregates(o, n):
 		return &difference{"all its aggregates", false}

@@ -5,17 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gstorm/gstorm/internal/model/consent"
 	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/timerange"
-	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // Surveyor asks the connectors of a version what only they know about a rebuild.
@@ -44,17 +41,6 @@ func (r *rebuilding) noteOffers() {
 		}
 		r.offers[found[1]] = ranges
 	}
-}
-
-// noteEarlierReset adds the files that a spout has lost at a reset.
-func (g *gaps) noteEarlierReset(spout *part) {
-	g.noteLost(spout.ID, fmt.Sprintf("the history of %s is incomplete: it was reset without some files that it had read (once they are restored, %s with a rebuild reads them)",
-		spout.ID, flag(Reset, spout.ID)), spout.Lost)
-}
-
-func (g *gaps) noteLost(spout, clause string, lost *history.LostFiles) {
-	g.spouts, g.clauses = append(g.spouts, spout), append(g.clauses, clause)
-	g.until, g.written, g.isUndated = max(g.until, lost.Until), max(g.written, lost.Written), g.isUndated || !lost.IsDated
 }
 
 // NeedsSurvey reports whether Survey would ask anything.
@@ -150,232 +136,6 @@ func describeDeletes(r *timerange.Range) string {
 	return "its other rows of that range are deleted"
 }
 
-// gaps is what the sources of a rebuild lack.
-type gaps struct {
-	spouts    []string
-	clauses   []string
-	until     int64 // see history.Extent.GoneUntil
-	hasEdits  bool  // see history.Extent.IsEdited
-	isUndated bool  // until does not cover all of them
-	written   int64 // see history.Extent.GoneWritten
-	present   int64 // the time that the input has reached, or else that of the checkpoint
-
-	reach time.Duration // that the times above include; see extendFor
-
-	hole        string // advice about history.Extent.Hole; "": there is none
-	alsoExpired bool   // the oldest files are gone too, and should keep their rows
-	holeWritten int64  // history.Extent.HoleWritten, if until does not cover that part
-}
-
-// noteHole notes the part of a spout's history that retention can't explain. It may be inside a range, whatever --since says.
-// repair is plan.Plan.RepairFlags of the spout. hasLostFiles says that files had expired before its last reset, which the extent does not know.
-func (g *gaps) noteHole(repair string, extent history.Extent, hasLostFiles bool) {
-	if extent.Hole == "" {
-		return
-	}
-	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, run the job with %s,%s %s",
-		extent.Hole, consent.Gaps.Flag(), consent.Deletes, repair)
-	if extent.HasExpired || hasLostFiles {
-		g.hole += " and a --since after the files that have expired"
-		g.alsoExpired = true
-	}
-	if extent.GoneUntil == 0 {
-		g.holeWritten = max(g.holeWritten, extent.HoleWritten)
-	}
-}
-
-// extendFor makes the gaps end later by the longest reach of some results: a row that a join has matched with one that is gone lacks input too.
-func (g *gaps) extendFor(results []result) {
-	for _, r := range results {
-		g.reach = max(g.reach, r.reach)
-	}
-	if g.reach == 0 {
-		return
-	}
-	g.clauses = append(g.clauses, fmt.Sprintf("a join matches those rows with others that are up to %s later", stats.Quantity(int(math.Ceil(g.reach.Hours()/24)), "day")))
-	for _, end := range []*int64{&g.until, &g.written, &g.holeWritten} {
-		if *end > 0 {
-			*end += g.reach.Milliseconds()
-		}
-	}
-}
-
-// end returns the latest time that any gap can have; 0: it is not known.
-func (g gaps) end() int64 {
-	if g.isUndated || g.hasEdits {
-		return 0
-	}
-	return g.until
-}
-
-// guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
-func (p *Plan) guardAgainst(missing gaps) {
-	p.rebuild.Lossy, p.hasGaps, p.hasEditedFile = true, true, missing.hasEdits
-	cause := strings.Join(missing.clauses, "; ")
-	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
-	precedesWrite := false // a range begins before the last file that is gone was written
-	var cutAt int64        // the time of --since, if it is inside of a period that may lack input
-	for _, r := range p.results {
-		exit := p.rebuild.UpsertingExit(r.output)
-		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > max(missing.until, missing.holeWritten) && !missing.hasEdits
-		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps && !isWhole(exit.Range, missing) {
-			isLimited, cutAt = false, exit.Range.Asked
-			cause += describeOverlap(r.output, exit.Range, missing)
-			canLimit = canLimit && missing.until >= exit.Range.Begun
-			p.beginAtSince(exit) // a closed one stays whole
-		}
-		if isLimited && missing.written > 0 && !exit.Range.IsWholeAfter(missing.written) {
-			isLimited, precedesWrite = false, true
-		}
-		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
-		if exit != nil {
-			p.setFloor(exit, r, missing)
-			p.limitDeletes(exit, r, missing)
-		}
-	}
-	if deletesAll := p.accepted.Has(consent.Deletes) && p.since == ""; deletesAll && missing.alsoExpired && p.takesSince() {
-		p.Refusals = append(p.Refusals, fmt.Sprintf("%s would delete the rows of the files that have expired, and not only those of the file that was removed among the others: "+
-			"add a --since after the expired ones, or before them to delete their rows too", consent.Deletes.Flag()))
-	}
-	advice := ""
-	doubtfulUntil := max(cutAt, missing.until, missing.written)
-	allHaveTimes := !slices.ContainsFunc(p.results, func(r result) bool { return r.time == nil || r.isTotal })
-	switch {
-	case isAfterGaps && missing.end() > 0:
-		p.Warnings = append(p.Warnings, cause+". That part ends before the range")
-		return
-	case isAfterGaps:
-		p.Warnings = append(p.Warnings, cause+". --since says that no row of its range stems from that part")
-		p.undatedGaps = cause
-		return
-	case missing.hasEdits:
-		advice = ". A file that was edited is only read again with --reset-state SPOUT"
-	case precedesWrite && canLimit:
-		p.safeSince = p.firstSince(missing.written + timerange.MostEast.Milliseconds())
-		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
-			time.UnixMilli(missing.written).Add(-missing.reach).UTC().Format(time.RFC3339), p.safeSince)
-	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
-	case canLimit && missing.until > 0 && p.lacksOpenRows(missing.until, missing):
-		advice = ". No --since avoids that, because rows that are still open have lost input: restore it"
-		if len(p.resetFiles) == 0 { // after a reset, a table that is left out counts its rows again
-			advice += ", or leave their table out of the rebuild"
-		}
-	case canLimit && missing.until > 0:
-		p.safeSince = p.firstSince(missing.until)
-		advice = ". --since " + p.safeSince + ", or a later time, leaves the rows before it as they are"
-	case cutAt > 0 && allHaveTimes && !p.lacksOpenRows(doubtfulUntil, missing):
-		p.safeSince = p.firstSince(doubtfulUntil)
-		advice = ". --since " + p.safeSince + " leaves that row as it is"
-	case canLimit:
-		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
-	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
-		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
-	}
-	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
-}
-
-// takesSince reports whether --since would limit a result of the rebuild, and would be refused for none.
-func (p *Plan) takesSince() bool {
-	isLimited := func(r result) bool { return r.time != nil && !r.isTotal }
-	isRefused := func(r result) bool { return r.time == nil && !r.isTotal }
-	return slices.ContainsFunc(p.results, isLimited) && !slices.ContainsFunc(p.results, isRefused)
-}
-
-// beginAtSince leaves out of an exit's range the period that has begun before --since.
-func (p *Plan) beginAtSince(exit *plan.Exit) {
-	r := exit.Range
-	former := r.Rows(r.From)
-	r.From = max(r.From, r.Asked)
-	for i := range p.Rows {
-		if p.Rows[i].State == exit.To {
-			p.Rows[i].Details = strings.Replace(p.Rows[i].Details, former, r.Rows(r.From), 1)
-		}
-	}
-}
-
-// isWhole reports whether the sources know that they have all input of a range.
-func isWhole(r *timerange.Range, missing gaps) bool {
-	return missing.end() > 0 && r.IsWholeAfter(missing.end())
-}
-
-// describeOverlap returns the sentences about a range whose first rows have begun before --since.
-func describeOverlap(output string, r *timerange.Range, missing gaps) string {
-	begun := r.Bound(r.Begun).Value
-	overlap := fmt.Sprintf(". A row of %s covers the time from %s on, which is before --since", plan.ShortName(output), begun)
-	if missing.until >= r.Begun {
-		return overlap
-	}
-	return overlap + fmt.Sprintf(". If the history has all of it, write --since %s; otherwise restore it, or leave %s out", begun, plan.ShortName(output))
-}
-
-// firstSince returns the earliest --since whose rows have no input up to a time. All results have a time.
-func (p *Plan) firstSince(goneUntil int64) string {
-	columns := make([]timerange.Column, len(p.results))
-	for i, r := range p.results {
-		columns[i] = *r.time
-	}
-	return timerange.FirstSince(columns, goneUntil)
-}
-
-// lacksOpenRows reports whether gaps up to a time reach into a period that still gets input. All results have a time.
-func (p *Plan) lacksOpenRows(goneUntil int64, missing gaps) bool {
-	first, _ := timerange.TimeOf(p.firstSince(goneUntil)) // it is a time
-	return first > missing.present
-}
-
-// setFloor protects the rows before the range of an exit, whose state the rebuild can't compute.
-func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
-	if p.since == "" || exit.Range == nil || !r.hasState || p.rebuild.Compares {
-		return
-	}
-	floor := exit.Range.FloorWithGaps(missing.end())
-	find(p.described.Parts, exit.To).Floor = floor
-	if floor.Refuses(missing.present) {
-		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has rows that are still open and before the range. Only their present state has all their input, "+
-			"so the rebuild would leave them unfinished, and make dead letters of their next results. Restore the input, leave it out of the rebuild, or wait until they have closed", plan.ShortName(exit.To)) + p.siblingAdvice()})
-	} else if ofMonths := (timerange.Floor{Column: floor.Monthly(), From: floor.From}); r.hasOwnPeriod && ofMonths.Refuses(missing.present) {
-		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("your code computes the %s of %s, and the history lacks a part of the present month. That does no harm to rows of days. "+
-			"The row of a week or month that is still open would stay unfinished: then restore the input, or leave it out of the rebuild", floor.Field, plan.ShortName(exit.To))})
-	}
-	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one may lack input, so it becomes a dead letter: "+
-		"if such rows can come, choose the earliest --since whose input is whole, or restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
-}
-
-// siblingAdvice returns the sentences of warnOfSiblings for the end of a refusal, because a refused plan shows no warnings.
-func (p *Plan) siblingAdvice() string {
-	return strings.Join(append([]string{""}, p.siblings...), ". ")
-}
-
-func (p *Plan) doubtTotals() {
-	for _, r := range p.results {
-		if r.isTotal {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can. "+
-				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.siblingAdvice()})
-		} else if r.allTimeStep != "" {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new, or lacks its partners. "+
-				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})
-		} else if r.mayBeRecord {
-			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has the row of each key with the highest value. That does no harm if the value is a version. "+
-				"If it is an amount or a score, the highest one may be in the input that is gone", plan.ShortName(r.output))})
-		}
-	}
-}
-
-// doubtCorrections names the outputs after a step that keeps the rows of some spouts with gaps for later changes. Who accepts gaps knows that the state lacks input.
-func (p *Plan) doubtCorrections(spouts []string) {
-	if p.rebuild.Compares || p.accepted.Has(consent.Gaps) {
-		return
-	}
-	for _, r := range p.results {
-		if i := slices.IndexFunc(spouts, func(spout string) bool { return r.keepers[spout] != "" }); i >= 0 {
-			p.doubt(consent.Doubt{Reason: consent.Corrections, Text: fmt.Sprintf("%s follows %s, which has stored the rows of %s that are gone, and forgets them in a rebuild. "+
-				"A row that refers to one of them would then lack its partner, and a later change that concerns one, as a new price or a correction does, would miss its result or count it twice. "+
-				"Restore that input first if such rows or changes can come",
-				plan.ShortName(r.output), r.keepers[spouts[i]], spouts[i])})
-		}
-	}
-}
-
 // EarlierLookups is the rest of a sentence about an output with lookups, for which ReachesBeforeRange holds.
 const EarlierLookups = "has rows that also cover the time before --since, and all their input is computed with what the lookup table has now. " +
 	"To keep former prices, give that table the times from which they are valid, and join by these"
@@ -394,25 +154,6 @@ func (p *Plan) warnOfEarlierInput() {
 			p.Warnings = append(p.Warnings, name+" has rows that also cover the time before --since, and all their input is computed by the present rules. That is right for a bug that began then. "+
 				"If a rule changes from that time on, make it depend on the time of a row instead")
 		}
-	}
-}
-
-// limitDeletes limits the deletes of an exit to the times that the history has.
-func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
-	if exit.Range != nil && p.since != "" {
-		writesParts := p.accepted.Has(consent.Gaps) && (!p.rebuild.Compares || p.comparesParts)
-		exit.Range.SkipsEarliest = !writesParts && !isWhole(exit.Range, missing)
-		exit.Range.IsNearGap = exit.Range.SkipsEarliest && r.hasState && missing.until > 0 && !exit.Range.IsWholeAfter(missing.until)
-	}
-	// The earliest result may be a late row, with expired days after it.
-	hasUnknownBeginning := missing.isUndated && p.since == "" && !p.rebuild.Compares
-	switch {
-	case p.accepted.Has(consent.Deletes):
-	case !r.boundsDeletes || r.isTotal || hasUnknownBeginning:
-		exit.Prunes, exit.View = false, exit.View && p.rebuild.Compares
-	default:
-		exit.Range = cmp.Or(exit.Range, &timerange.Range{Column: *r.time, From: timerange.Beginning})
-		exit.Range.HasGaps, exit.Range.GoneUntil = true, missing.until
 	}
 }
 

@@ -35,7 +35,7 @@ type rule struct {
 var importRules = []rule{
 	{`host/acker host/commit host/internal/ending host/progress host/retry host/route host/session host/tap host/trace state state/selection internal/sql/...
 		cluster/control cluster/diff cluster/fsm cluster/internal/replicas cluster/leader cluster/lease cluster/schedule cmd/internal/cloud/fleet
-		internal/load/autoscale internal/load/evolve internal/model/keys internal/model/typed internal/model/typing internal/observe/alerts
+		internal/load/autoscale internal/load/evolve/... internal/model/keys internal/model/typed internal/model/typing internal/observe/alerts
 		internal/observe/events internal/observe/stats monitor/internal/diagnose monitor/internal/output`,
 		"os/... net net/http/... internal/sys/... !internal/sys/backoff",
 		"a pure core gets values and returns values"},

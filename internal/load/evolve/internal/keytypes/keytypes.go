@@ -1,4 +1,6 @@
-package evolve
+// Package keytypes converts the keys of stored state whose fields have got other types. Without a type, "1.5", "1.50" and 1.5 are three keys.
+// With one they are the same, and are stored in its canonical form.
+package keytypes
 
 import (
 	"encoding/json"
@@ -14,10 +16,8 @@ import (
 	"github.com/gstorm/gstorm/stream/saved"
 )
 
-// Without a type, "1.5", "1.50" and 1.5 are three keys. With one they are the same, and are stored in its canonical form.
-
-// keyTypes returns the declared types of a component's key fields; nil if they have none.
-func keyTypes(c *plan.Component, key []string) (types gstorm.Types) {
+// Of returns the declared types of a component's key fields; nil if they have none.
+func Of(c *plan.Component, key []string) (types gstorm.Types) {
 	for _, in := range slices.Backward(c.Typed) {
 		for _, name := range key {
 			if in.Types[name] == "" {
@@ -32,16 +32,16 @@ func keyTypes(c *plan.Component, key []string) (types gstorm.Types) {
 	return types
 }
 
-// losesKeyType reports whether a key field no longer has a type by which its stored values differ from those that its sender emits.
-func losesKeyType(o, n *part) bool {
-	return slices.ContainsFunc(o.Key, func(name string) bool {
-		kind := typed.Of(o.KeyTypes, name).Kind
-		return typed.Of(n.KeyTypes, name).Kind != kind && (kind == value.Exact || kind >= value.TimestampKind)
+// AreLost reports whether a key field no longer has a type by which its stored values differ from those that its sender emits.
+func AreLost(key []string, before, after gstorm.Types) bool {
+	return slices.ContainsFunc(key, func(name string) bool {
+		kind := typed.Of(before, name).Kind
+		return typed.Of(after, name).Kind != kind && (kind == value.Exact || kind >= value.TimestampKind)
 	})
 }
 
-// retyping converts the stored keys of a part whose key fields have got other types.
-type retyping struct {
+// Retyping converts the stored keys of a component. Any goroutine may use it.
+type Retyping struct {
 	fields    []string
 	converter *typed.Converter
 	fixed     bool // values have their keys inside, so no key may change
@@ -50,19 +50,16 @@ type retyping struct {
 	before map[[2]string]string // the former key, by state and new key
 }
 
-// newRetyping returns nil if the keys keep their types.
-func newRetyping(o, n *part) *retyping {
-	if !slices.ContainsFunc(n.Key, func(name string) bool { return n.KeyTypes[name] != "" && n.KeyTypes[name] != o.KeyTypes[name] }) {
+// NewRetyping returns nil if the keys keep their types. isBuiltin is that of the component. With fixed, Convert refuses to change a key.
+func NewRetyping(key []string, before, after gstorm.Types, isBuiltin, fixed bool) *Retyping {
+	if !slices.ContainsFunc(key, func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
 		return nil
 	}
-	return &retyping{
-		fields: n.Key, converter: typed.NewConverter(n.Key, n.KeyTypes, n.Key, n.Builtin), before: map[[2]string]string{},
-		fixed: o.Timers || o.Kind != codeKind && o.Kind != "count",
-	}
+	return &Retyping{fields: key, converter: typed.NewConverter(key, after, key, isBuiltin), before: map[[2]string]string{}, fixed: fixed}
 }
 
-// convert changes the values with which a stored key begins, and reports whether any differs. r may be nil.
-func (r *retyping) convert(state string, key []json.RawMessage) (changed bool, err error) {
+// Convert changes the values with which a stored key begins, and reports whether any differs. r may be nil.
+func (r *Retyping) Convert(state string, key []json.RawMessage) (changed bool, err error) {
 	if r == nil || len(key) < len(r.fields) {
 		return false, nil
 	}
@@ -92,7 +89,7 @@ func (r *retyping) convert(state string, key []json.RawMessage) (changed bool, e
 }
 
 // claim returns the first stored key that has become a new one.
-func (r *retyping) claim(state, key, stored string) string {
+func (r *Retyping) claim(state, key, stored string) string {
 	if r.fixed {
 		return stored // no key changes, so none collides
 	}
