@@ -202,6 +202,9 @@ func (s *nativeSpout) prepareRepair(ctx context.Context, err error) error {
 	defer cancel()
 	s.Env.Checkpoints.AwaitStart(limited)
 	flags := cmp.Or(changed.Repair, s.Env.Plan.RepairFlags(s.Component))
+	if edits, _, _ := s.Env.Plan.Config.Strings(gstorm.StateEdits); len(edits) > 0 && strings.Contains(flags, "--rebuild") { // the next run would take the same flags for applied
+		flags += fmt.Sprintf(" --set %s=%s", gstorm.RebuildID, time.Now().UTC().Format("20060102T150405.000"))
+	}
 	if isChecked := s.Component.ReloadsByDifference() || strings.Contains(flags, "--rebuild"); isChecked { // its plan refuses if files are gone
 		return fmt.Errorf("%w. To compute the results again from what the source has now, add %s", err, flags)
 	}

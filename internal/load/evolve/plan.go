@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/query/sharing"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
@@ -242,7 +243,11 @@ func (inv *Inventory) storedParts(fresh []*part) (parts []*part) {
 			continue
 		}
 		o := &part{ID: id, Name: nameIn(id), Kind: unknownKind}
-		if n := find(fresh, id); n != nil {
+		n := find(fresh, id)
+		if n != nil && inv.hasOnlyFormerBatches(n) {
+			continue
+		}
+		if n != nil {
 			o = new(*n)
 		} else if inv.components[id].offsets {
 			o.Kind = spoutKind
@@ -251,6 +256,16 @@ func (inv *Inventory) storedParts(fresh []*part) (parts []*part) {
 		parts = append(parts, o)
 	}
 	return parts
+}
+
+// hasOnlyFormerBatches reports whether a new sink with a key has the id of one that was removed before the last version. Only the numbers of
+// that sink's batches are left, and these say nothing about the new table.
+func (inv *Inventory) hasOnlyFormerBatches(n *part) bool {
+	if inv.description == nil || n.Kind != sinkKind || n.of == nil {
+		return false
+	}
+	_, isKeyed := tables.SinkKey(&n.of.Component)
+	return isKeyed && len(inv.components[n.ID].sizes) == 0
 }
 
 func find(parts []*part, id string) *part {

@@ -51,12 +51,12 @@ func (g *gaps) noteHole(repair string, extent history.Extent, hasLostFiles bool)
 	if extent.Hole == "" {
 		return
 	}
-	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, run the job with %s,%s %s",
-		extent.Hole, consent.Gaps.Flag(), consent.Deletes, repair)
-	if extent.HasExpired || hasLostFiles {
-		g.hole += " and a --since after the files that have expired"
+	flags := fmt.Sprintf("--accept %s %s", consent.Set{consent.Gaps, consent.Totals, consent.Deletes}, repair)
+	if extent.HasExpired || hasLostFiles { // totals need those
+		flags = fmt.Sprintf("--accept %s %s and a --since after the files that have expired", consent.Set{consent.Gaps, consent.Deletes}, repair)
 		g.alsoExpired = true
 	}
+	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, run the job with %s", extent.Hole, flags)
 	if extent.GoneUntil == 0 {
 		g.holeWritten = max(g.holeWritten, extent.HoleWritten)
 	}
@@ -149,7 +149,21 @@ func (p *Plan) guardAgainst(missing gaps) {
 	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
 		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
 	}
+	if p.safeSince != "" {
+		advice += p.ownPeriodAdvice()
+	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
+}
+
+// ownPeriodAdvice returns a sentence for results that may be those of months, which safeSince would cut; "": there are none.
+func (p *Plan) ownPeriodAdvice() string {
+	i := slices.IndexFunc(p.results, func(r result) bool { return r.hasOwnPeriod })
+	if i < 0 {
+		return ""
+	}
+	safe, _ := timerange.TimeOf(p.safeSince) // it is a time
+	monthly := p.results[i].time.Monthly()
+	return fmt.Sprintf(". If your code computes months for %s, write --since %s", monthly.Field, monthly.FirstAfter(safe-1).Value)
 }
 
 // takesSince reports whether --since would limit a result of the rebuild, and would be refused for none.

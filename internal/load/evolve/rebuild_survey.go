@@ -233,8 +233,12 @@ func (p *Plan) UnknownPeriod(output string) string {
 	if whole.Begun == whole.Asked {
 		return ""
 	}
-	return fmt.Sprintf("your code computes %s, so each row counts as that of a day. The row of a week or month that has begun before --since is left out: for months, write --since %s",
+	advice := fmt.Sprintf("your code computes %s, so each row counts as that of a day. The row of a week or month that has begun before --since is left out: for months, write --since %s",
 		monthly.Field, monthly.Bound(whole.Begun).Value)
+	if p.hasGaps {
+		advice += fmt.Sprintf(", or --since %s if input of that month is gone", monthly.After(whole.Begun).Value)
+	}
+	return advice
 }
 
 // Letters returns how many dead letters the checkpoint has for a component to replay, by its stored id.

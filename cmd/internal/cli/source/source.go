@@ -85,13 +85,17 @@ func stateEdits(c *cli.Context, file string, settings gstorm.Config) (edits []an
 			if stamp == "" && (verb == evolve.Rebuild || verb == evolve.RebuildAnyway) {
 				edit = evolve.WithRevision(edit, fmt.Sprintf("%08x/%t/%x", revisionOf(file), c.Bool("write"), c.StringSlice("reset-state"))+choicesText(c, settings))
 			}
+			isResetForRebuild := verb == evolve.Reset && (c.IsSet(evolve.Rebuild) || c.IsSet(evolve.RebuildAnyway))
+			if choices := choicesText(c, settings); stamp == "" && isResetForRebuild && choices != "" {
+				edit = evolve.WithRevision(edit, choices)
+			}
 			edits = append(edits, edit)
 		}
 	}
 	return edits, nil
 }
 
-// choicesText returns what --since, --accept and gstorm.RebuildID add to the revision of a rebuild, so that it is applied again with others.
+// choicesText returns what --since, --accept and gstorm.RebuildID add to the revision of a rebuild and its resets, so that they are applied again with others.
 func choicesText(c *cli.Context, settings gstorm.Config) string {
 	if !c.IsSet("since") && !c.IsSet("accept") && settings[gstorm.RebuildID] == nil {
 		return ""
