@@ -135,6 +135,9 @@ func (b *bolt) add(side int, key string, at int64, values []any, out *gstorm.Col
 		b.join.lookUp(side, key, at, values, b.emitter(out))
 		return true
 	}
+	if needsVersions := b.rules.Tables != nil && !b.join.isTable(side) && !b.join.looksUp; needsVersions && !b.late.IsRead() {
+		return b.join.addAtAnyTime(side, key, at, values, b.emitter(out))
+	}
 	return b.join.AddMarked(side, key, at, late.Watermark(out), values)
 }
 

@@ -90,6 +90,29 @@ func (j *Join) lookUp(side int, key string, at int64, values []any, emit func(in
 	j.take(j.newRow(Name{Key: key, Side: side, At: at, Number: j.number}, values), emit)
 }
 
+// addAtAnyTime is Add for a row that is joined with versions. If its time has passed, it is joined at once, unless a table has replaced
+// the version of that time.
+func (j *Join) addAtAnyTime(side int, key string, at int64, values []any, emit func(int64, []*Row)) (inTime bool) {
+	if at >= j.reached {
+		return j.Add(side, key, at, values)
+	}
+	j.settle()
+	j.number++
+	j.stored[side]++
+	r := j.newRow(Name{Key: key, Side: side, At: at, Number: j.number}, values)
+	for table := range j.rules.Sides {
+		if table == side {
+			continue
+		}
+		if version := j.current(r.group, table); version != nil && version.due() > at {
+			j.remove(r)
+			return false
+		}
+	}
+	j.take(r, emit)
+	return true
+}
+
 // restores notes a stored row, and reports whether it is still needed.
 func (l *loading) restores(row Name) bool {
 	if l.inputs == nil {

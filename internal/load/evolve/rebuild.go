@@ -274,7 +274,7 @@ func (r *rebuilding) begin() {
 		}
 	}
 	r.spec.Lossy = r.accepted.Has(consent.Gaps)
-	r.rebuild, r.begins = r.spec, true
+	r.rebuild, r.begins, r.written = r.spec, true, r.inv.written
 	for _, id := range r.spec.Branch {
 		if _, function := splitCall(id); !r.branch[id] && function == "" {
 			r.spec.Names = append(r.spec.Names, r.version.RebuildName(id))

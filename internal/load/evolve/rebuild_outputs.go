@@ -20,7 +20,7 @@ import (
 // addExits decides what each output of the branch gets of the history.
 func (r *rebuilding) addExits() {
 	writesAll, _, _ := r.version.Config.Bool(gstorm.FirstWrites) // it was validated
-	r.spec.Supersedes, r.written = true, r.inv.written
+	r.spec.Supersedes = true
 	for _, e := range r.outputs() {
 		exit := r.exitOf(e)
 		isNew, result := r.isNewOutput(e), r.noteResult(&exit)

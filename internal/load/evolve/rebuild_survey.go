@@ -62,17 +62,20 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	var missing gaps
 	for _, spout := range slices.Sorted(maps.Keys(p.rebuild.Replays)) {
 		extent, n := p.surveySource(s, spout, strict), find(p.described.Parts, spout)
+		hasLostFiles := n != nil && n.Lost != nil
 		if len(extent.Missing) > 0 {
 			missing.spouts = append(missing.spouts, spout)
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
-			missing.noteHole(p.repairs[spout], extent, n != nil && n.Lost != nil)
+			missing.noteHole(p.repairs[spout], extent, hasLostFiles)
 			missing.written = max(missing.written, extent.GoneWritten)
 		}
-		missing.present = max(missing.present, extent.Latest)
-		if n != nil && n.Lost != nil {
+		if hasLostFiles {
 			missing.noteEarlierReset(n)
+		}
+		if hasLostFiles || len(extent.Missing) > 0 { // another source, such as a file of prices, may have stood still for months
+			missing.present = max(missing.present, cmp.Or(extent.Latest, p.written))
 		}
 	}
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {

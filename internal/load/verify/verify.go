@@ -9,6 +9,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,7 +120,9 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 			v.shareDoubtOfBeginning()
 			v.doubtWithoutSiblings()
 			v.noteRestoredNeighbours()
-			v.report.IsRunning = disk.IsInUse(dir)
+			if v.report.IsRunning = disk.IsInUse(dir); v.report.IsRunning {
+				v.ignoreOpenRows()
+			}
 			v.planRepair()
 		}
 		return err
@@ -167,6 +170,15 @@ func (v *verification) recompute(ctx context.Context) error {
 	return nil
 }
 
+// ignoreOpenRows leaves out the rows of windows that were open at the checkpoint. A running job has usually closed and written them since.
+func (v *verification) ignoreOpenRows() {
+	for _, output := range v.report.Outputs {
+		for i := range output.Tables {
+			output.Tables[i].Open = 0
+		}
+	}
+}
+
 // noteTotalsOfCode says of the first equal table with totals of the user's code what its equality does not show.
 func (v *verification) noteTotalsOfCode() {
 	for _, output := range v.report.Outputs {
@@ -210,10 +222,13 @@ func (v *verification) noteLateRows(components []stats.Component) {
 		if c.Lost == 0 || !strings.Contains(c.LostReason, eventtime.LateTuple) {
 			continue
 		}
-		for _, output := range v.report.Outputs {
-			if output.Tables != nil && output.Skipped == "" && v.leadsTo(c.ID, output.id) {
-				output.Skipped = fmt.Sprintf("%s that came too late for %s, and that the table and the computed result both lack: raise the lag of the spout or the allowed lateness, and verify again",
-					stats.Quantity(int(c.Lost), "tuple"), c.ID)
+		mayHaveCounted := int(c.Lost) > v.inventory.Letters(v.plan.FormerID(c.ID))
+		for _, output := range v.comparedAfter(c.ID) {
+			output.Skipped = cmp.Or(output.Skipped, fmt.Sprintf("%s that came too late for %s, and that the computed result lacks: raise the lag of the spout or the allowed lateness, and verify again",
+				stats.Quantity(int(c.Lost), "tuple"), c.ID))
+			if mayHaveCounted && output.Differs() && !output.mayLoseRows {
+				output.mayLoseRows = true
+				output.Notes = append(output.Notes, "no repair is offered, because it would drop those tuples too, and the job may have counted them")
 			}
 		}
 	}
@@ -225,12 +240,15 @@ func (v *verification) noteNewWindows(components []stats.Component) {
 		if c.Executed == 0 || !v.plan.HasHadNoInput(c.ID) {
 			continue
 		}
-		for _, output := range v.report.Outputs {
-			if output.Tables != nil && output.Skipped == "" && v.leadsTo(c.ID, output.id) {
-				output.Skipped = fmt.Sprintf("the results of %s, which has had no input since it was added: --rebuild %s --write fills the table", c.ID, output.Name)
-			}
+		for _, output := range v.comparedAfter(c.ID) {
+			output.Skipped = cmp.Or(output.Skipped, fmt.Sprintf("the results of %s, which has had no input since it was added: --rebuild %s --write fills the table", c.ID, output.Name))
 		}
 	}
+}
+
+// comparedAfter returns the outputs that were compared, and that a component leads to.
+func (v *verification) comparedAfter(id string) []*Output {
+	return slices.DeleteFunc(slices.Clone(v.report.Outputs), func(o *Output) bool { return o.Tables == nil || !v.leadsTo(id, o.id) })
 }
 
 func (v *verification) showProgress(ctx context.Context, worker *launch.Worker) {

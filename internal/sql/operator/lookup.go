@@ -18,6 +18,8 @@ type Lookup struct {
 	Versioned bool
 	Times     [2]int
 	Clock     Clock
+	// KeepsVersions says that no version becomes obsolete, so that each late row finds its own. The right input is finite then.
+	KeepsVersions bool
 	// Static has left rows wait until the right input has been read to its end.
 	Static bool
 	// Rows has the right rows by key, and Waiting the left ones by time.
@@ -46,9 +48,7 @@ func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change)
 		case side == 1:
 			l.keep(c, change)
 		case l.Versioned:
-			if at := timeAt(row, l.Times[0]); !l.Clock.Late(c, l, at) {
-				l.Waiting.Put(timeKey(at)+timeKey(c.Next())+l.spread.suffix(row), row)
-			}
+			result = append(result, l.applyAtItsTime(c, row)...)
 		case l.waits(c) || l.Waiting.Len() > 0:
 			l.Waiting.Put(timeKey(loaded-1)+timeKey(c.Next())+l.spread.suffix(row), row)
 		default:
@@ -56,6 +56,36 @@ func (l *Lookup) Apply(c *Context, side int, changes []Change) (result []Change)
 		}
 	}
 	return result
+}
+
+// applyAtItsTime has a left row wait for its version. One that is behind the watermark is joined at once, unless that version is gone.
+func (l *Lookup) applyAtItsTime(c *Context, row value.Row) []Change {
+	at := timeAt(row, l.Times[0])
+	isBehind := at < c.Mark-l.Clock.Delay
+	hasPassed := at < l.Clock.Reached(c)
+	takesLateRows := !c.readsLate || c.corrects
+	if c.judge(l, isBehind && (!takesLateRows || hasPassed && !l.hasVersionOf(row))) {
+		return nil
+	}
+	if isBehind && hasPassed {
+		return l.join(c, row)
+	}
+	l.Waiting.Put(timeKey(at)+timeKey(c.Next())+l.spread.suffix(row), row)
+	return nil
+}
+
+// hasVersionOf reports whether the version of a left row is stored, or it is certain that there has been none. The oldest versions go first.
+func (l *Lookup) hasVersionOf(row value.Row) bool {
+	key, hasKey := l.key(0, row)
+	if !hasKey {
+		return true
+	}
+	if _, version := l.Rows.Last(key, timeKey(timeAt(row, l.Times[0]))); version != nil {
+		return true
+	}
+	_, later := l.Rows.Last(key, keyed.AfterAll)
+	mayBeDeleted := l.Latest != nil
+	return later == nil && !mayBeDeleted
 }
 
 // waits reports whether the right input is still being loaded.
@@ -109,7 +139,9 @@ func (l *Lookup) exportedKey(side int, row value.Row) (key value.Row) {
 
 func (l *Lookup) addVersion(key string, at, count int64, row value.Row) {
 	l.Rows.Put(key+timeKey(at), value.Row{count, row})
-	l.Replaced.Put(timeKey(at)+key, value.Row{})
+	if !l.KeepsVersions {
+		l.Replaced.Put(timeKey(at)+key, value.Row{})
+	}
 }
 
 func (l *Lookup) latest() int64 {
@@ -183,8 +215,11 @@ func (l *Lookup) Advance(c *Context, emit Emit) {
 		if before, version := l.Rows.Last(key, timeKey(at-1)); version != nil {
 			l.Rows.Put(before, nil)
 		}
-		if version := l.Rows.Get(key + timeKey(at)); version != nil && version[0] == int64(0) {
-			l.Rows.Put(key+timeKey(at), nil)
+		own := key + timeKey(at)
+		current, _ := l.Rows.Last(key, timeKey(reached))
+		isBackdated := current != own // a late row would take it for those that are gone
+		if version := l.Rows.Get(own); version != nil && (version[0] == int64(0) || isBackdated) {
+			l.Rows.Put(own, nil)
 		}
 	})
 }

@@ -174,7 +174,7 @@ func (s *Stage) OrdersByTime() (orders bool) {
 		case *operator.Join:
 			orders = orders || o.Bounds != nil && !o.Bounds.Revises
 		case *operator.Lookup:
-			orders = orders || o.Versioned
+			orders = orders || o.Versioned && !o.KeepsVersions
 		}
 	})
 	return orders

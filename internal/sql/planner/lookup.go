@@ -35,6 +35,7 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 		if upserts := right.version.upserts; upserts != nil {
 			upserts.Raw, step.Latest = true, p.Store.NewTable()
 		}
+		step.KeepsVersions = p.readsOnlyFiniteTables(right.node)
 	} else {
 		step.Source = p.rowSource(left, right, on)
 		walk(right.node, 0, func(n *operator.Node, _ int) {
@@ -58,6 +59,18 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 	p.Unbounded = append(p.Unbounded, syntax.Name{At: s.right.At, Text: "the table of FOR SYSTEM_TIME AS OF is kept whole"})
 	r.node = p.joinNode(step, "Temporal join", left, right, on)
 	return r
+}
+
+// readsOnlyFiniteTables reports whether all rows of a node stem from tables that end.
+func (p *planner) readsOnlyFiniteTables(root *operator.Node) bool {
+	areFinite := true
+	walk(root, 0, func(n *operator.Node, _ int) {
+		if isLeaf := len(n.Inputs) == 0 && n.Source >= 0; isLeaf {
+			table := p.inputs[n.Source].Table
+			areFinite = areFinite && table != nil && table.Bounded
+		}
+	})
+	return areFinite
 }
 
 // versionKeys divides the conditions of a join with a versioned table into those on its key, which have to be complete, and the others.
