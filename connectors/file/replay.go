@@ -114,7 +114,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	var gone []*pastFile
 	for _, p := range lost {
 		if i := slices.IndexFunc(others, func(e *entry) bool { return p.mayBeEditedTo(e, r.limits) }); i >= 0 {
-			others, extent.IsEdited = slices.Delete(others, i, i+1), true
+			others, extent.IsEdited, extent.Latest = slices.Delete(others, i, i+1), true, max(extent.Latest, p.Latest)
 		} else {
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
 		}

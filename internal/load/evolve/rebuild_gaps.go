@@ -153,6 +153,9 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice += p.ownPeriodAdvice()
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
+	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" {
+		p.Refusals[len(p.Refusals)-1] += ", which can replace a whole row with a part. It is safer to use that --since"
+	}
 }
 
 // ownPeriodAdvice returns a sentence for results that may be those of months, which safeSince would cut; "": there are none.
@@ -222,7 +225,11 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 	}
 	floor := exit.Range.FloorWithGaps(missing.end())
 	find(p.described.Parts, exit.To).Floor = floor
-	if floor.Refuses(missing.present) {
+	if isCut := exit.Range.Begun < exit.Range.From && exit.Range.From == exit.Range.Asked; isCut && floor.Refuses(missing.present) {
+		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has rows that are still open and begin before --since, so the rebuild would leave them unfinished, and make dead letters of their next results. "+
+			"If the history has all their right input, write --since %s. Otherwise restore the input, leave it out of the rebuild, or wait until they have closed",
+			plan.ShortName(exit.To), exit.Range.Bound(exit.Range.Begun).Value) + p.siblingAdvice()})
+	} else if floor.Refuses(missing.present) {
 		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has rows that are still open and before the range. Only their present state has all their input, "+
 			"so the rebuild would leave them unfinished, and make dead letters of their next results. Restore the input, leave it out of the rebuild, or wait until they have closed", plan.ShortName(exit.To)) + p.siblingAdvice()})
 	} else if ofMonths := (timerange.Floor{Column: floor.Monthly(), From: floor.From}); r.hasOwnPeriod && ofMonths.Refuses(missing.present) {

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -19,7 +20,8 @@ func (e *Execution) tellOfOpenWindows(end *stats.Snapshot) {
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		for _, o := range all[id] {
 			if j := o.Join; j != nil && j.Bounded && j.Stored != [2]uint64{} {
-				e.options.say(id + " keeps " + stats.Quantity(int(j.Stored[0]+j.Stored[1]), "row") + " of a join; its last results wait until each source has later rows")
+				rows := cmp.Or(j.Waiting, j.Stored[0]+j.Stored[1]) // a temporal join stores its versions
+				e.options.say(id + " keeps " + stats.Quantity(int(rows), "row") + " of a join; its last results wait until each source has later rows")
 			} else if o.Windows != nil {
 				e.options.say(id + " keeps " + describeOpen(o.Windows) + e.describeSources(id))
 			}
