@@ -220,6 +220,11 @@ func (p *Plan) IsOfWindows(output string) bool {
 	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.isOfWindows })
 }
 
+// HasAggregates reports whether a row of an output is computed from several events.
+func (p *Plan) HasAggregates(output string) bool {
+	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.hasState })
+}
+
 // HasOwnPeriod reports whether the user's code computes the times of an output, so that a row may cover more than a day.
 func (p *Plan) HasOwnPeriod(output string) bool {
 	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.hasOwnPeriod })

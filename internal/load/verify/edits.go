@@ -68,6 +68,7 @@ func (v *verification) keepEditedQueries(settings gstorm.Config, noted *Output) 
 	edits, _ := settings[gstorm.StateEdits].([]any) // repairSettings has made them
 	for _, query := range v.planWith(settings).EditedQueries() {
 		if query.Renames == nil {
+			noted.Notes = append(noted.Notes, query.ID+" was edited too, and its state does not fit the edit. If it can't be rebuilt, let it read a copy of the former view")
 			continue
 		}
 		for _, operand := range query.Renames {

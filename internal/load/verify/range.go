@@ -48,7 +48,18 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 	case hasOlder:
 		o.reliableFrom = result.Next.Value
 		o.Notes = append(o.Notes, fmt.Sprintf("it has rows from before %s, where the history begins. Their input may be gone, so the repair leaves them and the rows of that time alone%s", earliest, v.wholeAdvice(o)))
+	case o.hasOlderRows && !o.isAfterBeginning && v.beganWith(o, result.Earliest):
+		o.reliableFrom = result.Next.Value
+		o.Skipped = cmp.Or(o.Skipped, fmt.Sprintf("its rows with %s. The table has older rows than this state has written, so earlier input may belong to these too, "+
+			"as after a lost state: --since %s leaves them out%s", earliest, result.Next.Value, v.wholeAdvice(o)))
 	}
+}
+
+// beganWith reports whether the first aggregates that the job has written are known to be those of a time, or later ones.
+func (v *verification) beganWith(o *Output, earliest *history.Bound) bool {
+	exit := v.exitWithRange(o)
+	from, _ := timerange.TimeOf(earliest.Value) // it is a time
+	return exit != nil && v.plan.HasAggregates(o.id) && isFrom(from, exit.Range.FirstWritten)
 }
 
 // hasOnlyOwnRows reports whether no row of a table is older than the first one that the job is known to have written.
