@@ -141,7 +141,7 @@ func (index *contentIndex) similarTo(e *entry) (names []string, isBanner bool) {
 	return names, isBanner
 }
 
-// noteContent warns if a file that this run has read from its beginning repeats one that an earlier run has read.
+// noteContent warns if a file that this run has read from its beginning repeats one that an earlier run has read, or equals another new one.
 func (f *files) noteContent(t *tail) {
 	if hasKey := f.keyed != nil || f.isTable; hasKey {
 		return
@@ -156,12 +156,14 @@ func (f *files) noteContent(t *tail) {
 		f.contents = newContentIndex(f.begun)
 	}
 	hasAnotherName := func(original string) bool { return filepath.Base(original) != filepath.Base(t.name) } // see followRenames
-	if original := f.contents.bySum[prefixsum.Sum{To: sum.To, CRC: sum.CRC}]; original != "" {
+	content := prefixsum.Sum{To: sum.To, CRC: sum.CRC}
+	if original := f.contents.bySum[content]; original != "" {
 		if hasAnotherName(original) {
 			warnOfDuplicate(f.task, t.name, original)
 		}
 		return
 	}
+	f.contents.bySum[content] = t.name
 	if isOfLog := f.found[t.name] != nil || logname.IsLog(t.name); isOfLog {
 		return
 	}

@@ -418,6 +418,24 @@ func TestWhatNoRunCanTellIsNamed(t *testing.T) {
 	}
 }
 
+func TestADuplicateThatComesWithItsOriginalIsNamed(t *testing.T) {
+	dir, s := t.TempDir(), stored{}
+	var log bytes.Buffer
+	for run, names := range [][]string{{"a.txt"}, {"b.txt", "b (1).txt"}} {
+		for _, name := range names {
+			write(t, dir, name, strings.Repeat("line\n", 2+run))
+		}
+		task := connectortest.Task(t, 0, 1)
+		task.Commits, task.Logger = true, slog.New(slog.NewTextHandler(&log, nil))
+		if _, err := s.runAs(t, build(t, gstorm.SpoutKind, "lines", map[string]any{"path": dir + "/*"}).NewSpout(), -1, task); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if strings.Count(log.String(), "has the same content as one that was read") != 1 {
+		t.Errorf("the log has %q", &log)
+	}
+}
+
 func TestAnUploadThatIsSentAgainBesideItsArchiveIsNotReadAgain(t *testing.T) {
 	for _, isCorrected := range []bool{false, true} {
 		inEachWay(t, "*.txt", func(l *life, step func()) {

@@ -25,7 +25,7 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		case !slices.ContainsFunc(v.plan.Calls(), isShared):
 		case output.Tables == nil && output.lacksInput:
 			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
-		case !isEqual || !output.hasOpenWindows:
+		case !isEqual || !output.hasOpenWindows || output.hasNewFailures:
 		case v.losses(append(slices.Clip(differing), output)) > v.losses(differing):
 			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
 		default:

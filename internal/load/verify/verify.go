@@ -303,11 +303,23 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	}
 	if output.hasOpenWindows = v.hasOpenWindows(id); output.hasOpenWindows && err == nil {
 		note := "windows that are still open, and rows that wait for the watermark, are not compared"
-		if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, id) }) {
-			note += ": if your code has changed since they opened, --rebuild " + output.Name + " computes them again"
+		if causes := v.causesOfStaleWindows(id); causes != nil {
+			note += ": if " + strings.Join(causes, " or ") + " since they opened, --rebuild " + output.Name + " computes them again"
 		}
 		output.Notes = append(output.Notes, note)
 	}
+}
+
+// causesOfStaleWindows returns a clause for each change that would have left the open windows of an output wrong, and that no plan shows.
+func (v *verification) causesOfStaleWindows(id string) (causes []string) {
+	if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, id) }) {
+		causes = append(causes, "your code has changed")
+	}
+	joinsTable := func(c plan.Component) bool { return v.leadsTo(c.ID, id) && len(v.version.LookupTables(c.ID)) > 0 }
+	if slices.ContainsFunc(v.version.Components, joinsTable) {
+		causes = append(causes, "a row of a joined table was backdated or corrected")
+	}
+	return causes
 }
 
 // isMostlyChanged reports whether so few rows of a table were compared that their equality says little.

@@ -31,4 +31,4 @@ const MissWarning = "the lookup drops a tuple, because its table has no row with
 
 // BackdatedWarning is for the first version of a temporal join's table that arrives after the join has passed the time from which it is valid.
 const BackdatedWarning = "a row of the table is valid from a time that the temporal join has passed, so the results since then were computed without it. " +
-	"gstorm verify shows which differ, and prints the --rebuild that corrects them"
+	"To correct them, run the job with --rebuild NAME for each table after the join, and --since with that time. gstorm verify shows which rows differ, but not those of open windows"
