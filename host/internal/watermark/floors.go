@@ -142,6 +142,14 @@ func (f *taskFloor) migrate(ended bool) {
 	}
 }
 
+// resume raises the floor for the input of the last run, which a catch-up or a rebuild has left undone. Otherwise the first watermark would
+// do that, and race with the first rows. f may be nil.
+func (f *taskFloor) resume() {
+	if f != nil && f.Restored && f.Corrects() && !f.Unemitted {
+		f.Follow(f.watermark)
+	}
+}
+
 // LacksFloor reports whether a task has to store its first floor, even if nothing else of this worker has changed. Another worker may
 // store the time of a spout, and the next start would then take the bolt for a new one that has missed those rows. k may be nil.
 func (k *Keeper) LacksFloor() bool {

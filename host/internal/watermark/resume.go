@@ -71,6 +71,8 @@ func (k *Keeper) Restored() {
 		b.floor.migrate(b.ended)
 		if r := k.plan.Rebuild; r != nil && b.floor != nil && slices.Contains(r.Branch, b.task.Component.ID) {
 			b.floor.Missed = late.Never // the rebuild reads those rows
+		} else {
+			b.floor.resume()
 		}
 	}
 	for _, l := range k.spouts {

@@ -80,7 +80,7 @@ func (d *deciding) arrange(o, n *part) (from []int, types map[int]string) {
 			if sameFunctions(flat(before.Output), own) {
 				keep = fmt.Sprintf(", or %s to continue with the stored values", flag(Rename, old.String()+"="+name.String()))
 			}
-			d.refuse(old, size{}, "%s was %s and is %s now, so open windows would mix both: add %s to start it empty%s", old, before, &output{Output: fresh}, flag(Reset, old.String()), keep+orRebuild(n))
+			d.refuse(old, size{}, "%s was %s and is %s now, so open windows would mix both: add %s to start it empty%s", old, before, &output{Output: fresh}, flag(Reset, old.String()), keep+d.orRebuild(n))
 		default:
 			places = nil
 			d.addRow(Row{State: name.String(), Plan: IsNew, Details: strings.Join(fresh.Aggregates, " and ") + ", which lacks the earlier tuples of open windows"})
@@ -97,7 +97,7 @@ func (d *deciding) arrange(o, n *part) (from []int, types map[int]string) {
 			if before == nil {
 				old.state = "" // the stored field has another name
 			}
-			d.refuse(old, size{}, "%s: %s, so open windows would mix both: add %s to start it empty%s", old, conflict, flag(Reset, old.String()), orRebuild(n))
+			d.refuse(old, size{}, "%s: %s, so open windows would mix both: add %s to start it empty%s", old, conflict, flag(Reset, old.String()), d.orRebuild(n))
 		}
 		if places == nil {
 			places = slices.Repeat([]int{-1}, len(own))

@@ -31,6 +31,8 @@ type transfer struct {
 	keepsOrigin bool // see history.Origin
 	keepsSlot   bool // its offsets become the result of history.ResetFrom
 
+	forgetsRecord bool // it is a sink whose target may lack the batches that it has written
+
 	order    []int              // see keyOrder
 	retyping *keytypes.Retyping // nil: no key has got a type
 	own      converter          // for the values that a built-in bolt keeps; nil: they stay as they are
@@ -214,6 +216,11 @@ func (p *Plan) convertValue(c *state.Change, t *transfer, name string, r route) 
 // would repeat numbers otherwise, and its batches would be skipped as duplicates.
 func (t *transfer) convertOutbox(c *state.Change, r route, put func(*state.Change, bool)) {
 	w := waiting(c)
+	if t.forgetsRecord && w.Recorded > 0 {
+		unrecorded := *c
+		w.Recorded = 0
+		unrecorded.Value, c = encode(w), &unrecorded
+	}
 	if isRenamed := t.to != "" && t.to != c.Component; isRenamed && w.Tuples == 0 && len(w.FirstWritten) > 0 {
 		times := *c
 		times.Component, times.Key = t.to, `["renamed-`+strings.TrimPrefix(c.Key, `["`) // no task has this name, so the sink takes it over and deletes it

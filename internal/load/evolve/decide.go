@@ -60,6 +60,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 	d.clearViews()
 	for _, o := range d.stored {
 		d.decidePart(o)
+		d.decideResetTable(o)
 		d.checkHeir(o)
 		d.warnOfFormerRows(o)
 		d.noteRereads(o)
@@ -355,7 +356,7 @@ func (d *deciding) refuseChange(o, n *part, from ref, s size, differs *differenc
 		keep = fmt.Sprintf(", or %s if the stored values still apply", flag(Rename, o.ID+"="+n.ID))
 	}
 	if n.Kind != spoutKind {
-		keep += orRebuild(n)
+		keep += d.orRebuild(n)
 	} else {
 		keep += ". After a reset its consumers count its input again, unless you add --rebuild NAME for each"
 	}
@@ -367,8 +368,8 @@ func (d *deciding) refuseChange(o, n *part, from ref, s size, differs *differenc
 }
 
 // orRebuild returns the last choice in the refusal of a bolt's state.
-func orRebuild(n *part) string {
-	return ", or " + rebuildChoice(n.ID) + " to compute it again from the history of its sources"
+func (d *deciding) orRebuild(n *part) string {
+	return ", or " + rebuildChoice(n.ID) + d.writeFlag(n) + " to compute it again from the history of its sources"
 }
 
 // refuseGuess refuses a stored part that may have become a new one.

@@ -59,6 +59,9 @@ func (d *deciding) hasNewTarget(o, n *part) bool {
 		before := d.former[view]
 		return before == nil || d.clearing(ref{component: before.ID}) != nil
 	}
+	if d.rewritesSink(n) {
+		return true
+	}
 	if o.Query != nil {
 		return n.Query.Target != "" && n.Query.Target != o.Query.Target
 	}
@@ -190,6 +193,8 @@ func (d *deciding) prepareQuery(o, n *part, t *transfer) {
 	}
 	note := ""
 	switch {
+	case u.Fills && d.rewritesSink(n):
+		note = "; its sink gets all stored rows again, and keeps those with other keys"
 	case u.Fills:
 		note = "; its new target gets all rows, and keeps those with other keys"
 	case u.Corrects:

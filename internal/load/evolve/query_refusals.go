@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/value/trait"
 )
@@ -44,16 +46,39 @@ func (d *deciding) refuseQuery(o, n *part, from ref, s size, differs *difference
 // explainRefusedQueries adds the messages for the calls of refuseQuery.
 func (d *deciding) explainRefusedQueries() {
 	var advised []string
+	hasWindows, appends := false, false
 	for _, stages := range d.refusedQueries {
-		if first := stages[0]; d.onlyStoresLookupTables(first.stored, first.next) {
+		first := stages[0]
+		if d.onlyStoresLookupTables(first.stored, first.next) {
 			advised = append(advised, d.explainReload(first))
-		} else {
-			advised = append(advised, d.explainChoices(stages))
+			continue
 		}
+		advised = append(advised, d.explainChoices(stages))
+		hasWindows, appends = hasWindows || d.writeFlag(first.next) != "", appends || d.version.Appends(first.next.ID)
 	}
-	if advised = slices.Compact(advised); len(advised) > 1 {
-		d.fail("the usual choice for the queries above is %s", strings.Join(advised, " "))
+	if advised = slices.Compact(advised); len(advised) < 2 {
+		return
 	}
+	usual := "the usual choice for the queries above is " + strings.Join(advised, " ")
+	switch {
+	case hasWindows && appends:
+		usual += ". Leave out --write, which would repeat the rows of a sink without a key, and correct the closed windows in a second run, with --write and only their --rebuild"
+	case hasWindows:
+		usual += " --write"
+	}
+	d.fail("%s", usual)
+}
+
+// writeFlag returns " --write" if the rebuild of a bolt needs that flag to correct closed windows, and repeats no row with it; otherwise "".
+func (d *deciding) writeFlag(n *part) string {
+	emitsWindows := func(c *plan.Component) bool {
+		traits := job.TraitsOf(&c.Component)
+		return find(d.fresh, c.ID).Kind == "window" || traits.Windows && !traits.Updating
+	}
+	if d.version.OnlyUpserts(n.ID) && (emitsWindows(n.of) || d.version.LeadsTo(n.ID, emitsWindows)) {
+		return " --write"
+	}
+	return ""
 }
 
 // onlyStoresLookupTables reports whether a reset of a query loses nothing, because all its state is loaded again from its sources.
@@ -102,7 +127,7 @@ func (d *deciding) explainChoices(stages []refusedStage) (advised string) {
 	d.editedQueries = append(d.editedQueries, EditedQuery{ID: cmp.Or(last, n).ID, Renames: pairs})
 	effects := d.effectsOn(last, o.Unused)
 	rebuild := rebuildChoice(d.nameToRebuild(n, last))
-	choices := []string{rebuild + " computes it again from the history of its sources: " + effects.rebuild}
+	choices := []string{rebuild + d.writeFlag(n) + " computes it again from the history of its sources: " + effects.rebuild}
 	if isReadable {
 		choices = append(choices, strings.Join(renames, " ")+" keeps the stored values: "+effects.rename)
 	}
@@ -208,6 +233,8 @@ func (d *deciding) effectsOn(last *part, returns bool) effects {
 		return changes
 	case last.Query != nil && last.Query.Plan.Updating:
 		return effects{"the sink is corrected", mixes("sink"), "the sink's totals are overwritten by those of new input, and its other rows stay"}
+	case d.version.OnlyUpserts(last.ID):
+		return effects{"the sink is corrected", mixes("sink"), "the rows in the sink stay, and new ones lack the input so far"}
 	}
 	return effects{"the rows in the sink stay, and new ones follow", mixes("sink"), "the rows in the sink stay, and new ones lack the input so far"}
 }

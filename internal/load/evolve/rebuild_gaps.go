@@ -150,7 +150,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
 	}
 	if p.safeSince != "" {
-		advice += p.ownPeriodAdvice()
+		advice += p.ownPeriodAdvice() + p.nearGapAdvice(missing)
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
 	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" {
@@ -167,6 +167,19 @@ func (p *Plan) ownPeriodAdvice() string {
 	safe, _ := timerange.TimeOf(p.safeSince) // it is a time
 	monthly := p.results[i].time.Monthly()
 	return fmt.Sprintf(". If your code computes months for %s, write --since %s", monthly.Field, monthly.FirstAfter(safe-1).Value)
+}
+
+// nearGapAdvice returns a sentence if safeSince would not write its own first rows, because they begin within hours of the gaps; otherwise "".
+func (p *Plan) nearGapAdvice(missing gaps) string {
+	isNearGap := func(r result) bool {
+		first, err := r.time.Since(p.safeSince)
+		return err == nil && r.hasState && missing.end() > 0 && !first.IsWholeAfter(missing.end())
+	}
+	if !slices.ContainsFunc(p.results, isNearGap) {
+		return ""
+	}
+	return fmt.Sprintf(". The first rows of that range stay too, because in some time zones they begin before that input ends: if they are whole, write --since %s %s",
+		p.safeSince, consent.Gaps.Flag())
 }
 
 // takesSince reports whether --since would limit a result of the rebuild, and would be refused for none.
@@ -245,11 +258,27 @@ func (p *Plan) siblingAdvice() string {
 	return strings.Join(append([]string{""}, p.siblings...), ". ")
 }
 
+// rewriteAdvice returns a sentence about the way to repair a result without its history; "": there is none.
+func (p *Plan) rewriteAdvice(r result) string {
+	if r.storingSink == "" || p.rebuild.Compares {
+		return ""
+	}
+	return fmt.Sprintf(". If only the table is wrong, as after an edit by hand or a restore, write %s in place of its rebuild: the job then writes the totals that it has stored", flag(Reset, r.storingSink))
+}
+
+// StoringSink returns the operand of --reset-state that has the job write its stored rows of an output again; "": it stores none.
+func (p *Plan) StoringSink(output string) string {
+	if i := slices.IndexFunc(p.results, func(r result) bool { return r.output == output }); i >= 0 {
+		return p.results[i].storingSink
+	}
+	return ""
+}
+
 func (p *Plan) doubtTotals() {
 	for _, r := range p.results {
 		if r.isTotal {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can. "+
-				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.siblingAdvice()})
+				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.rewriteAdvice(r) + p.siblingAdvice()})
 		} else if r.allTimeStep != "" {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new, or lacks its partners. "+
 				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})

@@ -95,6 +95,7 @@ type result struct {
 	hasState      bool              // a row is computed from several events
 	isOfWindows   bool              // see Plan.IsOfWindows
 	reach         time.Duration     // see job.Traits.Reach
+	storingSink   string            // the stored id of its sink, if a query before that has all its rows; otherwise ""
 	hasOwnPeriod  bool              // the user's code computes its time, so a row may cover more than a day
 	mayBeRecord   bool              // each row is the one of its key with the highest value; see job.Traits.KeepsHighest
 	totalsCalls   bool              // see Plan.TotalsCalls
@@ -125,6 +126,9 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	found.totalsCalls = (aggregates || accumulates) && slices.ContainsFunc(r.upstream(exit.From), isCode)
 	found.isOfWindows, found.keepers = r.afterWindows(exit.From), r.rowKeepers(exit.From, found.hasState)
 	found.isTotal = accumulates || aggregates && found.time == nil
+	if former := r.former(exit.To); former != nil && to.Kind == sinkKind && exit.Upserts && storesResult(r.part(r.queryOf(exit.From))) {
+		found.storingSink = former.ID
+	}
 	found.mayBeRecord = keepsHighest && !found.hasState
 	if found.time != nil {
 		found.hasOwnPeriod = aggregates && found.time.Period == timerange.Period{} && r.isComputedByCode(exit.From, found.time.Field)

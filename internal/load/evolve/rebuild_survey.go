@@ -24,7 +24,7 @@ type Surveyor interface {
 }
 
 // offer matches the advice of a refusal.
-var offer = regexp.MustCompile(`--rebuild '?([^\s']+)'? (computes|to compute)`)
+var offer = regexp.MustCompile(`--rebuild '?([^\s']+)'?(?: --write)? (computes|to compute)`)
 
 // noteOffers notes what each rebuild would read that a refusal offers.
 func (r *rebuilding) noteOffers() {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 )
@@ -83,6 +84,53 @@ func (d *deciding) warnOfFormerRows(o *part) {
 	if changes := slices.Concat(u.Output, u.Result.Changes); changes != nil {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("%s: %s. The rows that it has written stay as they are, because its result only appends: %s --write computes them again",
 			n.ID, strings.Join(changes, "; "), rebuildChoice(d.version.RebuildName(n.ID))))
+	}
+}
+
+// storesResult reports whether a part is the last stage of a query whose state has the rows that it has written.
+func storesResult(n *part) bool {
+	if n == nil || n.Query == nil || n.ID != lastStage(n.ID) || !n.Query.Plan.Updating {
+		return false
+	}
+	hasRows, _ := logical.Lists(n.Query.Plan.Root)
+	return hasRows
+}
+
+// isResetTable reports whether a stored part is a sink with a key that the user resets.
+func (d *deciding) isResetTable(o *part) bool {
+	n, clears := d.next[o], d.clearing(ref{component: o.ID})
+	if n == nil || n.Kind != sinkKind || clears == nil || clears.verb != Reset {
+		return false
+	}
+	_, isKeyed := tables.SinkKey(&n.of.Component)
+	return isKeyed
+}
+
+// rewritesSink reports whether a query writes its stored result again, because its sink is reset.
+func (d *deciding) rewritesSink(query *part) bool {
+	if !storesResult(query) {
+		return false
+	}
+	sink := sinkOf(d.version, query.ID)
+	if sink == nil {
+		return false
+	}
+	stored := d.former[find(d.fresh, sink.ID)]
+	return stored != nil && d.isResetTable(stored)
+}
+
+// decideResetTable lets a sink that gets its rows again start on a restored target, and warns if a reset gives it none.
+func (d *deciding) decideResetTable(o *part) {
+	if !d.isResetTable(o) {
+		return
+	}
+	n := d.next[o]
+	isRewritten := slices.ContainsFunc(d.fresh, func(query *part) bool {
+		return d.rewritesSink(query) && d.former[query] != nil && sinkOf(d.version, query.ID).ID == n.ID
+	})
+	if d.routes[o.ID].forgetsRecord = isRewritten; !isRewritten {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%s writes no row again, because no query stores the result of that sink: %s --write computes it from the history",
+			flag(Reset, o.ID), rebuildChoice(plan.ShortName(n.ID))))
 	}
 }
 

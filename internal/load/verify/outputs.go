@@ -93,7 +93,11 @@ func (v *verification) obstacleOf(c *plan.Component, output *Output) string {
 	if !p.Rebuild().Exits[0].Upserts && isKeyed && v.capturedBefore(c.ID) == nil {
 		return "its key is no field of its tuples"
 	}
-	return v.judge(p, output)
+	obstacle := v.judge(p, output)
+	if obstacle != "" && p.HasGaps() && !p.HasEditedFile() && p.SafeSince() == "" {
+		output.storingSink = p.StoringSink(c.ID)
+	}
+	return obstacle
 }
 
 func (v *verification) sharesTable(sink *plan.Component) bool {

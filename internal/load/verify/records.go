@@ -36,17 +36,24 @@ func (v *verification) checkRecords(ctx context.Context, o *Output, result histo
 	return nil
 }
 
-// noteRestoredNeighbours names the tables that were not compared and share the database of a restored one. They keep the repair from starting.
-func (v *verification) noteRestoredNeighbours() {
+// repairUncompared says how a table that was not compared gets the job's stored rows. If it shares the database of a restored table, the
+// job only starts with that, so it is a part of the repair.
+func (v *verification) repairUncompared() {
 	database := func(o *Output) string {
 		options := v.version.Component(o.id).Implementation.Options
 		return fmt.Sprintln(options["url"], options["path"])
 	}
 	for _, o := range v.report.Outputs {
 		isRestoredNeighbour := func(other *Output) bool { return other.isRestored && database(other) == database(o) }
-		if o.NotCompared != "" && !o.lacksTable && slices.ContainsFunc(v.report.Outputs, isRestoredNeighbour) {
-			o.Notes = append(o.Notes, "its database was restored, so the repair does not start if this sink has lost a batch too. "+
-				"For a table, give the sink another name and another table, which gets the stored result. For rows that were appended, run the repair from a savepoint, as its error says")
+		mayBeRestored := o.NotCompared != "" && !o.lacksTable && slices.ContainsFunc(v.report.Outputs, isRestoredNeighbour)
+		switch {
+		case mayBeRestored && o.storingSink != "":
+			v.addRepair("--reset-state", o.storingSink)
+			o.Notes = append(o.Notes, "its database was restored, so the repair writes the rows that the job has stored again. It deletes no extra row")
+		case mayBeRestored:
+			o.Notes = append(o.Notes, "its database was restored, so the repair does not start if this sink has lost a batch too. Then run the repair from a savepoint, as its error says")
+		case o.storingSink != "":
+			o.Notes = append(o.Notes, fmt.Sprintf("if the table was edited by hand or restored, gstorm run with --reset-state %s writes the rows that the job has stored again", o.storingSink))
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (v *verification) noteEmptying(output *Output) {
 	switch {
 	case output.hasGaps:
 		note = cause + "a repair would have to replace all its rows. Do not empty its table before you have restored the input that is gone"
-	case v.isRefused || v.report.Repair == nil:
+	case v.report.IsRefused || v.report.Repair == nil:
 		note = cause + "a repair appends all rows. Do not empty its table before verify prints one that is not refused"
 	case output.isRestored:
 		note = cause + "the repair does not start from this state. Create a savepoint of it, empty the table, and run the repair with a new --state and --from-savepoint"
@@ -250,14 +250,14 @@ func (v *verification) rebuild(outputs []*Output) {
 	}
 	for _, refusal := range p.Refusals {
 		if isDoubt := slices.ContainsFunc(p.Doubts(), func(d consent.Doubt) bool { return strings.HasPrefix(refusal, d.Text) }); !isDoubt {
-			v.isRefused = true
+			v.report.IsRefused = true
 			outputs[0].Notes = append(outputs[0].Notes, "the repair is refused until this is resolved: "+strings.Join(strings.Fields(refusal), " "))
 		}
 	}
 	var reasons consent.Set
 	for _, d := range p.Doubts() {
 		if losesInput(d) || !v.accepts(d.Reason) { // consent to compare is none to overwrite
-			v.isRefused = true
+			v.report.IsRefused = true
 			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
 			if d.Reason == consent.Lookups && !slices.Contains(outputs[0].Notes, earlierRows) && v.repairSince(outputs) == "" {
 				outputs[0].Notes = append(outputs[0].Notes, earlierRows)
@@ -272,7 +272,7 @@ func (v *verification) rebuild(outputs []*Output) {
 		}
 	}
 	for _, output := range outputs {
-		if output.hasGaps && v.accepts(consent.Gaps) && !v.isRefused {
+		if output.hasGaps && v.accepts(consent.Gaps) && !v.report.IsRefused {
 			output.Notes = append(output.Notes, "the repair leaves the first rows of its range alone unless their input is known to be whole: if you know that, add "+consent.Gaps.Flag())
 		}
 	}

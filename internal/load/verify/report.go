@@ -28,6 +28,8 @@ type Report struct {
 	Repair []string `json:"-"`
 	// IsRunning says that the job is known to run, so that it has to be stopped for the repair.
 	IsRunning bool `json:"-"`
+	// IsRefused says that the repair does not start without what a note names.
+	IsRefused bool `json:"-"`
 }
 
 // Output is the result for a sink or view.
@@ -46,6 +48,7 @@ type Output struct {
 
 	id           string
 	table        string   // see plan.Component.TableName; "" if Name tells it
+	storingSink  string   // evolve.Plan.StoringSink, if it is not compared because history is gone
 	caveats      []string // the notes if it differs
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool

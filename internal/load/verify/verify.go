@@ -69,7 +69,6 @@ type verification struct {
 	plan      *evolve.Plan
 	writes    *writes
 	report    Report
-	isRefused bool      // the repair does not start as it is printed
 	leftOut   []*Output // the sinks with a key that Names lacks
 }
 
@@ -119,7 +118,7 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 			v.noteTotalsOfCode()
 			v.shareDoubtOfBeginning()
 			v.doubtWithoutSiblings()
-			v.noteRestoredNeighbours()
+			v.repairUncompared()
 			if v.report.IsRunning = disk.IsInUse(dir); v.report.IsRunning {
 				v.ignoreOpenRows()
 			}

@@ -180,20 +180,27 @@ func (p *Plan) RepairFlags(spout *Component) string {
 	for _, name := range p.RebuiltReaders(spout) {
 		flags += " --rebuild " + name
 	}
-	if strings.Contains(flags, "--rebuild") && p.Visible().upsertsWindows(spout.Visible()) {
+	mayHaveWindows := strings.Contains(flags, "--rebuild") && spout.Visible().HasEventTime()
+	if mayHaveWindows && p.Visible().OnlyUpserts(spout.Visible().ID) {
 		flags += " --write"
 	}
 	return flags
 }
 
-// upsertsWindows reports whether a spout may lead to windows, and only to sinks with a key. Without --write, these would keep their closed windows.
-func (p *Plan) upsertsWindows(spout *Component) bool {
-	upserts := func(c *Component) bool { return c.Has(trait.Sink) && c.Implementation.Options["upsert"] != nil }
-	appends := func(c *Component) bool {
+// OnlyUpserts reports whether a component leads to a sink with a key, and to none that appends. A rebuild with --write then corrects
+// closed windows, and repeats no row.
+func (p *Plan) OnlyUpserts(id string) bool { return p.LeadsTo(id, upserts) && !p.Appends(id) }
+
+// Appends reports whether a component leads to an output without a key, which a rebuild with --write gives its rows again.
+func (p *Plan) Appends(id string) bool {
+	return p.LeadsTo(id, func(c *Component) bool {
 		isOutput := c.Has(trait.Sink) || len(c.Consumers) == 0 && c.Implementation.Name != "materialize"
 		return isOutput && !upserts(c)
-	}
-	return spout.HasEventTime() && p.LeadsTo(spout.ID, upserts) && !p.LeadsTo(spout.ID, appends)
+	})
+}
+
+func upserts(c *Component) bool {
+	return c.Has(trait.Sink) && c.Implementation.Options["upsert"] != nil
 }
 
 // RebuiltReaders returns the sorted names for --rebuild in RepairFlags. A lookup of a reloaded table needs none, because it replaces its rows, and

@@ -103,10 +103,15 @@ func (g *group) printReport(c *cli.Context, report *verify.Report) error {
 		}{report.IsEqual(), report, repair})
 	}
 	lines := report.Lines()
-	if repair != "" && report.IsRunning {
-		lines = append(lines, "to repair them, stop the job and start it with:", repair)
-	} else if repair != "" {
-		lines = append(lines, "to repair them:", repair)
+	if repair != "" {
+		heading := "to repair them"
+		if report.IsRefused {
+			heading += " once you have resolved what the notes say about its refusal"
+		}
+		if report.IsRunning {
+			heading += ", stop the job and start it with"
+		}
+		lines = append(lines, heading+":", repair)
 	}
 	for i := range lines {
 		lines[i] = terminal.Escape(lines[i])
