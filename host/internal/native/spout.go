@@ -206,7 +206,7 @@ func (s *nativeSpout) prepareRepair(ctx context.Context, err error) error {
 		flags += fmt.Sprintf(" --set %s=%s", gstorm.RebuildID, time.Now().UTC().Format("20060102T150405.000"))
 	}
 	if isChecked := s.Component.ReloadsByDifference() || strings.Contains(flags, "--rebuild"); isChecked { // its plan refuses if files are gone
-		return fmt.Errorf("%w. To compute the results again from what the source has now, add %s", err, flags)
+		return fmt.Errorf("%w. If older input was archived, restore it first. To compute the results again from what the source has now, add %s", err, flags)
 	}
 	return fmt.Errorf("%w. To compute the results again from what the source has now, restore the files that were archived or deleted, and add %s", err, flags)
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/gstorm/gstorm/internal/query/job"
 )
 
 // The ids of a query's stages and functions have their places in the script, so they change when a query or a branch of UNION is added before
@@ -147,4 +149,25 @@ func (m *matching) pairStage(o, successor *part) {
 			return
 		}
 	}
+}
+
+// WithSameCode returns a bolt, and the others that call the same function of SQL. Each query has a bolt of its own for that.
+func (p *Plan) WithSameCode(id string) []string { return withSameCode(p.described.Parts, id) }
+
+func withSameCode(parts []*part, id string) (ids []string) {
+	own := find(parts, id)
+	if !own.isDeclaredFunction() {
+		return []string{id}
+	}
+	for _, n := range parts {
+		if n.isDeclaredFunction() && n.Class == own.Class {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
+// isDeclaredFunction reports whether a part of the new version answers the calls of a function that SQL has declared, and not those of a flow's steps.
+func (d *part) isDeclaredFunction() bool {
+	return d.of != nil && d.of.IsSQLFunction() && !job.RunsSteps(d.Class)
 }

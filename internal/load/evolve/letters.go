@@ -78,8 +78,8 @@ func (inv *Inventory) addLetter(c *state.Change) {
 	inv.letters[deadletters.ReplayedBy(c.Value)]++
 }
 
-// checkLetters names the dead letters of a bolt that can't be replayed once rebuilt state has their rows, although a sink that appends has no
-// other way to get them.
+// checkLetters names the dead letters of a bolt that can't be replayed once rebuilt state has their rows, although a sink that appends, or a
+// result that is not rebuilt, has no other way to get them.
 func (r *rebuilding) checkLetters(id string) {
 	former := r.former(id)
 	if former == nil || r.inv.letters[former.ID] == 0 {
@@ -90,6 +90,26 @@ func (r *rebuilding) checkLetters(id string) {
 		r.doubt(consent.Unwritten, "%s has dead letters that %s lacks, and a replay after the rebuild could count them twice: "+
 			"first replay or drop them, in a run without the rebuild and the edits that need it", id, sink)
 	}
+	countsOrWrites := func(c *plan.Component) bool { return r.part(c.ID).stateful() || r.part(c.ID).Kind == sinkKind }
+	isShared := slices.Contains(r.spec.Copies, id) && r.compared == nil
+	if !isShared || !r.version.LeadsTo(id, counts) || !r.leadsPastBranch(id, countsOrWrites) {
+		return
+	}
+	problem := fmt.Sprintf("%s has dead letters that can't be replayed after the rebuild, so the results that it leaves out would keep lacking their rows: "+
+		"first replay or drop them, in a run without the rebuild", id)
+	if r.since == "" { // without that flag, released versions have started
+		r.Warnings = append(r.Warnings, problem)
+		return
+	}
+	r.doubt(consent.Unwritten, "%s", problem)
+}
+
+// leadsPastBranch reports whether a bolt leads to one for which is returns true, on a way that avoids the branch.
+func (r *rebuilding) leadsPastBranch(id string, is func(*plan.Component) bool) bool {
+	return slices.ContainsFunc(r.edgesFrom(id), func(e plan.Edge) bool {
+		next := r.version.Component(e.To)
+		return !r.branch[e.To] && !next.FeedsBack() && (is(next) || r.leadsPastBranch(e.To, is))
+	})
 }
 
 // appendsAfter returns an output that appends what a bolt emits, with no state between them, and gets nothing of the history; "": there is none.

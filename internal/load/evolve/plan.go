@@ -140,14 +140,14 @@ func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (
 		return nil, err
 	}
 	before := cmp.Or(inv.description, &description{})
-	pending := slices.DeleteFunc(slices.Clone(edits), func(e edit) bool { return slices.Contains(before.Done, e.key) })
+	pending := slices.DeleteFunc(slices.Clone(edits), inv.hasApplied)
 	first := inv.description == nil && len(inv.components) == 0
 	if first {
 		pending = nil // a first run has nothing to edit
 	}
 	made, parts := decideWithOutdated(inv, p, pending, live)
 	for _, e := range edits {
-		if made.Err() != nil && !e.stamped && slices.Contains(before.Done, e.key) { // the same command line after another change
+		if made.Err() != nil && !e.stamped && inv.hasApplied(e) { // the same command line after another change
 			if again, with := decideWithOutdated(inv, p, append(slices.Clone(pending), e), live); len(again.Refusals) < len(made.Refusals) {
 				made, parts, pending = again, with, append(pending, e)
 			}
@@ -180,6 +180,17 @@ func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (
 	return made, nil
 }
 
+// hasApplied reports whether an edit is ignored because an earlier run has had it. The reset of a sink only writes the same rows again,
+// so without a stamp it applies each time.
+func (inv *Inventory) hasApplied(e edit) bool {
+	if inv.description == nil || !slices.Contains(inv.description.Done, e.key) {
+		return false
+	}
+	stored := find(inv.description.Parts, e.from.component)
+	resetsSink := e.verb == Reset && e.from.state == "" && stored != nil && stored.Kind == sinkKind
+	return e.stamped || !resetsSink
+}
+
 // hasRebuildOf reports whether the version begins or resumes the rebuild of a name.
 func (p *Plan) hasRebuildOf(name string) bool {
 	return p.rebuild != nil && slices.Contains(p.rebuild.Names, name)
@@ -195,7 +206,7 @@ func (inv *Inventory) IgnoresRebuilds() bool {
 // on the values of the states that it declares, which need not be in the inventory.
 func (inv *Inventory) Unchanged(p *plan.Plan) bool {
 	edits, err := editsOf(p.Config)
-	if inv.description == nil || inv.description.Rebuild != nil || err != nil || slices.ContainsFunc(edits, func(e edit) bool { return !slices.Contains(inv.description.Done, e.key) }) {
+	if inv.description == nil || inv.description.Rebuild != nil || err != nil || slices.ContainsFunc(edits, func(e edit) bool { return !inv.hasApplied(e) }) {
 		return false
 	}
 	whole, err := sharing.Whole(p)

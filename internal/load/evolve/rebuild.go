@@ -308,20 +308,25 @@ func (r *rebuilding) begin() {
 
 // warnOfSharedCode names the results outside the branch that stem from the same code as those inside. No plan can tell whether it was edited.
 func (r *rebuilding) warnOfSharedCode() {
-	for _, id := range r.spec.Copies {
-		if r.part(id).Builtin {
+	for _, id := range slices.Concat(r.spec.Copies, r.spec.Branch) {
+		isShared := slices.Contains(r.spec.Copies, id) || r.branch[id] && r.part(id).isDeclaredFunction()
+		if r.part(id).Builtin || !isShared {
 			continue
 		}
-		var others []string
+		isSameCode := func(before string) bool { return slices.Contains(withSameCode(r.parts, id), before) }
+		var others, flags []string
 		for _, n := range r.parts {
 			isRebuilt := slices.ContainsFunc(r.outputs(), func(e plan.Edge) bool { return e.To == n.ID })
-			if isTable := n.of != nil && (n.Kind == sinkKind || n.Kind == viewKind); isTable && !isRebuilt && slices.Contains(r.upstream(n.ID), id) {
-				others = append(others, plan.ShortName(n.ID))
+			if isTable := n.of != nil && (n.Kind == sinkKind || n.Kind == viewKind); isTable && !isRebuilt && slices.ContainsFunc(r.upstream(n.ID), isSameCode) {
+				others, flags = append(others, plan.ShortName(n.ID)), append(flags, flag(Rebuild, plan.ShortName(n.ID)))
 			}
+		}
+		if !r.part(id).isDeclaredFunction() {
+			flags = []string{flag(Rebuild, id)}
 		}
 		if others != nil {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("the code of %s also leads to %s, which this rebuild leaves alone: if you have edited that code, %s computes all its results again",
-				id, strings.Join(others, ", "), flag(Rebuild, id)))
+				id, strings.Join(others, ", "), strings.Join(flags, " ")))
 		}
 	}
 }

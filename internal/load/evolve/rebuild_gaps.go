@@ -249,8 +249,9 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("your code computes the %s of %s, and the history lacks a part of the present month. That does no harm to rows of days. "+
 			"The row of a week or month that is still open would stay unfinished: then restore the input, or leave it out of the rebuild", floor.Field, plan.ShortName(exit.To))})
 	}
-	p.Warnings = append(p.Warnings, fmt.Sprintf("from now on %s only takes %s. The result of a late row for an earlier one may lack input, so it becomes a dead letter: "+
-		"if such rows can come, choose the earliest --since whose input is whole, or restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From)))
+	warning := fmt.Sprintf("after the rebuild, %s only takes %s. The result of a late row for an earlier one may lack input, so it becomes a dead letter: "+
+		"if such rows can come, choose the earliest --since whose input is whole, or restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From))
+	p.Warnings, p.floorWarnings = append(p.Warnings, warning), append(p.floorWarnings, warning)
 }
 
 // siblingAdvice returns the sentences of warnOfSiblings for the end of a refusal, because a refused plan shows no warnings.

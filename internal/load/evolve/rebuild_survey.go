@@ -260,6 +260,9 @@ func (p *Plan) TotalsCalls(output string) bool {
 // Calls returns the bolts of the rebuild that are the user's code.
 func (p *Plan) Calls() []string { return p.calls }
 
+// FloorWarnings returns those of the warnings that say which late rows an output no longer takes after the rebuild. It follows Survey.
+func (p *Plan) FloorWarnings() []string { return p.floorWarnings }
+
 // summary joins the first of some clauses.
 func summary(clauses []string) string {
 	const most = 3
@@ -311,6 +314,7 @@ type rebuildPlan struct {
 	unread        []string // see Unread
 	withoutInput  []string // see HasHadNoInput
 	siblings      []string // see warnOfSiblings
+	floorWarnings []string // see FloorWarnings
 	undatedGaps   string   // see UndatedGaps
 	hasGaps       bool     // see HasGaps
 	hasEditedFile bool     // see HasEditedFile

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/tables"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 )
 
@@ -131,6 +132,8 @@ func (d *deciding) decideResetTable(o *part) {
 	if d.routes[o.ID].forgetsRecord = isRewritten; !isRewritten {
 		d.Warnings = append(d.Warnings, fmt.Sprintf("%s writes no row again, because no query stores the result of that sink: %s --write computes it from the history",
 			flag(Reset, o.ID), rebuildChoice(plan.ShortName(n.ID))))
+	} else if o.Floor != nil && o.Floor.From != timerange.Beginning {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%s only writes %s, because earlier input was gone at the last rebuild", flag(Reset, o.ID), o.Floor.Rows(o.Floor.From)))
 	}
 }
 

@@ -18,7 +18,8 @@ const sameCodeLeftOut = "it has results of the same code, but the repair leaves 
 func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 	for _, output := range v.report.Outputs {
 		isShared := func(code string) bool {
-			return v.leadsTo(code, output.id) && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
+			reachesOutput := slices.ContainsFunc(v.plan.WithSameCode(code), func(same string) bool { return v.leadsTo(same, output.id) })
+			return reachesOutput && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
 		}
 		isEqual := output.Tables != nil && !output.Differs()
 		switch {

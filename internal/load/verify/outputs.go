@@ -94,8 +94,8 @@ func (v *verification) obstacleOf(c *plan.Component, output *Output) string {
 		return "its key is no field of its tuples"
 	}
 	obstacle := v.judge(p, output)
-	if obstacle != "" && p.HasGaps() && !p.HasEditedFile() && p.SafeSince() == "" {
-		output.storingSink = p.StoringSink(c.ID)
+	if obstacle != "" && p.HasGaps() && !p.HasEditedFile() {
+		output.storingSink, output.isComparableLater = p.StoringSink(c.ID), p.SafeSince() != ""
 	}
 	return obstacle
 }

@@ -28,7 +28,8 @@ func (v *verification) planRepair() {
 			continue
 		}
 		if output.isRestored {
-			output.Notes = append(output.Notes, "its database lacks batches that the job has written, as after the restore of a backup, so the job only starts with a repair")
+			output.Notes = append(output.Notes, "its database lacks batches that the job has written, as after the restore of a backup, so the job only starts with a repair"+
+				v.restoredRangeAdvice(output))
 		}
 		if output.lacksTable {
 			output.Notes = append(output.Notes, "the repair writes all its rows. Unless its sink creates tables, as that of SQLite does, create the table first")
@@ -43,6 +44,10 @@ func (v *verification) planRepair() {
 			output.Notes = append(output.Notes, "no repair is offered, because it would delete the results of the rows on which your code fails: fix the code or its environment first")
 			continue
 		case output.mayLoseRows:
+			continue
+		case v.hasLostEarlierRows(output):
+			v.report.IsRefused = true
+			output.Notes = append(output.Notes, "no repair is offered, because the first rows of its range differ too, so the backup is probably older: verify with an earlier --since, or without it")
 			continue
 		case output.hasEarlierLookups:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves it out, because it may be right. It %s. If the table has not changed, add --rebuild %s yourself", evolve.EarlierLookups, output.Name))
@@ -82,6 +87,27 @@ func (v *verification) planRepair() {
 	if v.report.Repair != nil && !isContinuous && !v.hasEndedInput() {
 		v.report.Repair = append(v.report.Repair, "--catch-up")
 	}
+}
+
+// restoredRangeAdvice returns a sentence for a restored output of which only a range was compared; otherwise "".
+func (v *verification) restoredRangeAdvice(output *Output) string {
+	if given, _ := v.version.Config[gstorm.RebuildSince].(string); given == "" || v.exitWithRange(output) == nil {
+		return ""
+	}
+	return ". That leaves the rows before --since as they were restored, so choose a time before the oldest row that has changed since the backup"
+}
+
+// hasLostEarlierRows reports whether a restored output differs from the beginning of its range on, although its history would allow an earlier one.
+func (v *verification) hasLostEarlierRows(output *Output) bool {
+	exit := v.exitWithRange(output)
+	if !output.isRestored || output.hasGaps || exit == nil {
+		return false
+	}
+	firstWritten, isKnown := timerange.TimeOf(exit.Range.FirstWritten)
+	hasEarlierRows := isKnown && firstWritten < exit.Range.From
+	first, hasTime := timerange.TimeOf(v.spanOfDifferences(output).Lowest)
+	hasSameLimit := v.inventory.LastSince(v.plan.FormerID(output.id)) == v.version.Config[gstorm.RebuildSince] // earlier rows differ on purpose
+	return hasEarlierRows && hasTime && first <= exit.Range.From && !hasSameLimit
 }
 
 // noteEmptying says what the repair of a sink without a key needs. Nobody is told to empty a table that the printed command would not fill.
@@ -271,6 +297,7 @@ func (v *verification) rebuild(outputs []*Output) {
 			outputs[0].Notes = append(outputs[0].Notes, "the repair accepts that "+d.Text)
 		}
 	}
+	outputs[0].Notes = append(outputs[0].Notes, p.FloorWarnings()...)
 	for _, output := range outputs {
 		if output.hasGaps && v.accepts(consent.Gaps) && !v.report.IsRefused {
 			output.Notes = append(output.Notes, "the repair leaves the first rows of its range alone unless their input is known to be whole: if you know that, add "+consent.Gaps.Flag())
