@@ -72,7 +72,7 @@ func run() error {
 	if err != nil {
 		return errors.Join(err, store.Close())
 	}
-	w, err := host.New(host.Options{Plan: p, Logger: slog.Default(), Commits: store, Spill: &spill.Options{Budget: *budget << 20, Open: open}})
+	w, err := host.New(host.Options{Plan: p, Logger: slog.Default(), Commits: inPlace{store}, Spill: &spill.Options{Budget: *budget << 20, Open: open}})
 	if err == nil {
 		source.phase.end("restore", 0)
 		err = w.Run(context.Background())
@@ -82,6 +82,16 @@ func run() error {
 		return err
 	}
 	return check(source.emitted)
+}
+
+// inPlace sorts the state and reads it in place, as gstorm run does. It implements host.Commits and checkpoint.InPlaceStore.
+type inPlace struct{ *disk.Store }
+
+// LoadInPlace leaves the counts in their files.
+func (s inPlace) LoadInPlace(f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+	const sortingShare = 8
+	isCounted := func(s *spill.Section) bool { return s.State == counted.Name }
+	return s.LoadSections(disk.InPlace{Selects: isCounted, Memory: *budget << 20 / sortingShare, Section: section}, f)
 }
 
 func open(memory int64) (spill.Store, error) {

@@ -44,7 +44,7 @@ func (s *snapshotted) Load(f func(*state.Change) error) (_ uint64, err error) {
 }
 
 // LoadSections implements launch.Sectioned.
-func (s *snapshotted) LoadSections(selects func(component, state string) bool, memory int64, f func(*state.Change) error, section func(*spill.Section)) (_ uint64, err error) {
+func (s *snapshotted) LoadSections(selects spill.Selector, memory int64, f func(*state.Change) error, section func(*spill.Section)) (_ uint64, err error) {
 	s.commits.last, err = s.snapshot.LoadSections(disk.InPlace{Selects: selects, Memory: memory, Section: section}, f)
 	return s.commits.last, err
 }

@@ -56,7 +56,7 @@ func countDefinition() catalog.Definition {
 	}
 }
 
-// countBolt counts by the JSON text of the values. It implements gstorm.Teller, spill.Keeper and spill.Advancer.
+// countBolt counts by the JSON text of the values. It implements gstorm.Teller, spill.Keeper, spill.InPlaceRestorer and spill.Advancer.
 type countBolt struct {
 	by     []string
 	keys   keys.Reader // of the fields by, in the order of the keys
@@ -241,23 +241,43 @@ func (b *countBolt) SaveState(put func(key string, value json.RawMessage)) error
 // RestoreState implements gstorm.Keeper.
 func (b *countBolt) RestoreState(key string, value json.RawMessage) error {
 	key = b.stored.Restore(key)
+	g, due, err := b.decode(key, value)
+	if err != nil {
+		return err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if i := b.counts.Restore(key, g); due {
+		b.emitLater(i)
+	}
+	return nil
+}
+
+// RestoreInPlace implements spill.InPlaceRestorer, for a bolt without ticks and keys in their canonical form.
+func (b *countBolt) RestoreInPlace(share spill.Share) (err error) {
+	defer spill.Recover(&err)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.counts.ReadInPlace(share, func(e *spill.Entry) (group, error) {
+		g, _, err := b.decode(box.View(e.Key), e.Row)
+		return g, err
+	})
+	return nil
+}
+
+// decode returns a stored count, and whether the next tick has to emit it.
+func (b *countBolt) decode(key string, value []byte) (_ group, due bool, _ error) {
 	t := gstorm.Tuple{JSON: []byte(key), Source: &gstorm.Source{}}
 	values, err := t.Decode()
 	if err != nil || len(values) != len(b.by) {
-		return fmt.Errorf("the option by has changed since the count of %s was stored", key)
+		return group{}, false, fmt.Errorf("the option by has changed since the count of %s was stored", key)
 	}
 	text, due := bytes.CutPrefix(value, []byte("["))
 	n, err := strconv.Atoi(string(bytes.TrimSuffix(text, []byte("]"))))
 	if err != nil {
-		return fmt.Errorf("%s is not a count", value)
+		return group{}, false, fmt.Errorf("%s is not a count", value)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	i := b.counts.Restore(key, group{b.ordered(values), n})
-	if due {
-		b.emitLater(i)
-	}
-	return nil
+	return group{b.ordered(values), n}, due, nil
 }
 
 // SpillTo implements spill.Keeper.

@@ -2,14 +2,16 @@ package spill
 
 import "github.com/cespare/xxhash/v2"
 
-// Section is a table of a query, or a declared state, in the last checkpoint that is read in place: its entries stay in the checkpoint's files
-// until they are needed.
+// Section is a table of a query, a declared state, or the state of another built-in bolt, in the last checkpoint that is read in place: its
+// entries stay in the checkpoint's files until they are needed.
 // Its first entry is not part of it, and is restored like any other value.
 type Section struct {
 	Component string
-	State     string // the name of a declared state; "": the section is a query's
-	Format    byte   // of a query; see entrykey.Key, as for Table
+	State     string // the name of a declared state; "": a built-in bolt keeps the section
+	Format    byte   // of a query; see entrykey.Key, as for Table. 0: its keys and values are JSON
 	Table     int
+	// HasOldSpellings says that a key of a built-in bolt may not be in the form by which it is looked up; see keys.Stored.
+	HasOldSpellings bool
 	// Entries estimates their number, and Most is an upper bound of it.
 	Entries, Most int
 	// Numbers is above each Entry.Number.
@@ -20,9 +22,15 @@ type Section struct {
 	NewReader func() Reader
 }
 
+// IsOfQuery reports whether the section is a table of a query.
+func (s *Section) IsOfQuery() bool { return s.Format != 0 }
+
+// Selector reports whether a section may stay in the files. It gets no Sample and no NewReader.
+type Selector = func(*Section) bool
+
 // Entry is an entry of a Section. It is only valid during the visit.
 type Entry struct {
-	Key, Row []byte // of a declared state, these are JSON
+	Key, Row []byte // these are JSON, except for those of a query
 	Written  int64  // in milliseconds since 1970
 	Hash     uint16 // of its partition
 	Number   int    // no other entry of the section has it
@@ -38,10 +46,11 @@ type Reader interface {
 	Release()
 }
 
-// InPlaceRestorer is a Keeper that can read its state in place.
+// InPlaceRestorer is a built-in bolt that can read its state in place.
 type InPlaceRestorer interface {
 	// RestoreInPlace is called after the last call of RestoreState, and before Restorer.Restored. It takes over the reader.
-	RestoreInPlace(*Section, Reader) error
+	// The share has the entries whose keys the task gets by its grouping.
+	RestoreInPlace(Share) error
 }
 
 // Sampled is the SampleHash of a stored key, and the size of that key and its value.

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"errors"
+	"math"
 	"slices"
 )
 
@@ -25,6 +26,8 @@ const (
 
 	// fewestMerged is the number of tables that are worth a merge. A store that closes waits for it, so it lets more of them gather.
 	fewestMerged, fewestMergedAtClose = 6, 8
+	// neverMerged stands for these if there is no time for a merge.
+	neverMerged = math.MaxInt
 	// verifiedPerCommit is how many bytes of tables are verified for each commit, on average. No start reads them all, so damage could go unnoticed.
 	verifiedPerCommit, fewestUnverified = 1 << 20, 1024
 )
@@ -164,6 +167,9 @@ func makeTable(old *contents, number uint64, memory, fewest int) compacted {
 		return compacted{err: err}
 	}
 	kept := keptTables(old.tables, changes.size(), fewest)
+	if mayMerge := fewest != neverMerged; mayMerge && hasManyDeletes(old.tables, changes) {
+		kept = 0
+	}
 	from := uint64(0)
 	if kept > 0 {
 		from = old.tables[kept-1].number
@@ -187,6 +193,19 @@ func keptTables(tables []*table, added int64, fewest int) int {
 		newer += t.size
 	}
 	return kept
+}
+
+// hasManyDeletes reports whether so much of some tables may be deleted that they are worth a merge, as after the rebuild of a query. Each start
+// would pass over these entries until then. The deletes pay for the merge, because they are a fixed share of it.
+func hasManyDeletes(tables []*table, added *sorter) bool {
+	const fewest, share = 10_000, 4
+	entries, deletes := added.entries, added.deletes
+	for _, t := range tables {
+		for _, section := range t.summary.Sections {
+			entries, deletes = entries+section.Entries, deletes+section.Entries-section.Values
+		}
+	}
+	return deletes >= max(fewest, entries/share)
 }
 
 // createTable makes the table of the commits after from, up to to. The first table needs no deletes.

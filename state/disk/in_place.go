@@ -23,8 +23,8 @@ const (
 
 // InPlace says which state a run reads in place.
 type InPlace struct {
-	// Selects reports whether a state may stay in the files. That of a query has no name.
-	Selects func(component, state string) bool
+	// Selects is asked about each large section.
+	Selects spill.Selector
 	// Memory is how many bytes the store may use to sort changes.
 	Memory int64
 	// Section gets each section that is left in the files.
@@ -54,11 +54,12 @@ func (s *Store) LoadSections(o InPlace, f func(*state.Change) error) (number uin
 	}
 	return s.files.number, scanTables(s.files.tables, d, load, func(first *entry) (bool, error) {
 		_, form, _, _ := splitValue(first.value) // it was decoded
-		isLarge := s.shared.sizeOf(d.prefix).Bytes > s.smallSection
-		if !isLarge || form != d.section.valueForm() || !o.Selects(d.section.component, d.section.state) {
+		size := s.shared.sizeOf(d.prefix)
+		section := d.section.describe(size)
+		if size.Bytes <= s.smallSection || form != d.section.valueForm() || !o.Selects(section) {
 			return false, nil
 		}
-		section, err := s.shared.section(d.section, first)
+		err := s.shared.complete(section, d.section, first)
 		if err == nil {
 			o.Section(section)
 		}
@@ -97,15 +98,22 @@ func (s *sharedTables) sizeOf(prefix []byte) (sum sectionSize) {
 	for _, t := range s.tables {
 		size := t.sizeOf(prefix)
 		sum.Entries, sum.Values, sum.Bytes = sum.Entries+size.Entries, sum.Values+size.Values, sum.Bytes+size.Bytes
+		sum.HasOldSpellings = sum.HasOldSpellings || size.HasOldSpellings
 	}
 	return sum
 }
 
-// section returns the entries of a section that follow its first one.
-func (s *sharedTables) section(id sectionID, first *entry) (*spill.Section, error) {
+// describe returns the section without its first entry, for a spill.Selector.
+func (s *sectionID) describe(size sectionSize) *spill.Section {
+	return &spill.Section{
+		Component: s.component, State: s.state, Format: s.format, Table: s.table, HasOldSpellings: size.HasOldSpellings,
+		Entries: size.Values - 1, Most: size.Values - 1, Numbers: size.Entries,
+	}
+}
+
+// complete gives a result of describe its sample and its reader.
+func (s *sharedTables) complete(section *spill.Section, id sectionID, first *entry) error {
 	prefix, from := id.prefix(), string(first.key)+"\x00"
-	size := s.sizeOf(prefix)
-	section := &spill.Section{Component: id.component, State: id.state, Format: id.format, Table: id.table, Entries: size.Values - 1, Most: size.Values - 1, Numbers: size.Entries}
 	form := id.valueForm()
 	section.NewReader = func() spill.Reader { return s.newReader(prefix, form, from[len(prefix):]) }
 
@@ -122,7 +130,7 @@ func (s *sharedTables) section(id sectionID, first *entry) (*spill.Section, erro
 	if withReplaced := s.sizeOf(samplePrefix).Values; withReplaced > 0 { // as many others are replaced or deleted as in the sample
 		section.Entries = section.Most * len(section.Sample) / withReplaced
 	}
-	return section, cmp.Or(err, m.close())
+	return cmp.Or(err, m.close())
 }
 
 func (s *sharedTables) newReader(prefix []byte, form byte, lowest string) *sectionReader {

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"errors"
-	"math"
 	"os"
 
 	"github.com/gstorm/gstorm/state"
@@ -42,7 +41,7 @@ func (s *Snapshot) sortLogs(memory int) error {
 	if len(f.tables) == 0 || f.logBytes() == 0 {
 		return nil
 	}
-	next := makeTable(f.upToLog(len(f.logs)), f.number, memory, math.MaxInt)
+	next := makeTable(f.upToLog(len(f.logs)), f.number, memory, neverMerged)
 	if next.err != nil {
 		return next.err
 	}

@@ -31,7 +31,7 @@ func TestASnapshotIsReadInPlace(t *testing.T) {
 		got[c.Key] = string(c.Value)
 		return nil
 	}
-	number, err := snapshot.LoadSections(InPlace{Selects: func(_, name string) bool { return name == "" }, Section: func(s *spill.Section) { readers[s] = s.NewReader() }}, add)
+	number, err := snapshot.LoadSections(InPlace{Selects: (*spill.Section).IsOfQuery, Section: func(s *spill.Section) { readers[s] = s.NewReader() }}, add)
 	if err != nil || number != 4 || len(readers) != 1 {
 		t.Fatalf("commit %d with %d sections: %v", number, len(readers), err)
 	}

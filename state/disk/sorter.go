@@ -25,6 +25,8 @@ type sorter struct {
 	bytes    int       // of these, and of their references
 	spare    blocks    // of the last run
 
+	entries, deletes int // that were added, also those that a later one has replaced
+
 	outboxes map[[2]string]*heldChange // by component and key
 	held     int                       // bytes of their memory
 
@@ -107,13 +109,13 @@ func (s *sorter) addNow(c *state.Change, key []byte) error {
 	if isOfQuery {
 		id.format, id.table, name, hash = s.parts.Format, s.parts.Table, s.parts.Name, s.parts.Hash
 	}
-	if s.value = s.value[:0]; c.Value != nil {
+	if s.value, s.entries = s.value[:0], s.entries+1; c.Value != nil {
 		s.value = appendValue(s.value, c, isOfQuery)
+	} else {
+		s.deletes++
 	}
 	s.put(id, name, hash)
-	if id.isSearched() {
-		s.sample(id, c, key)
-	}
+	s.sample(id, c, key)
 	if s.bytes < s.memory {
 		return nil
 	}

@@ -22,7 +22,7 @@ import (
 //
 // A value is the time of writing as a varint, plainValue or decodedValue, and the JSON text or the bytes of its string in base64.
 //
-// A sample has an entry for some keys of a query or of a declared state. Its key is their spill.SampleHash, and its value their size as uvarint.
+// A sample has an entry for some keys of a section. Its key is their spill.SampleHash, and its value their size as uvarint.
 
 const (
 	valueSpace  = 1
@@ -54,8 +54,8 @@ func (s *sectionID) prefix() []byte {
 	return text
 }
 
-// isSearched reports whether the section may be read in place. Then it has a sample, and is in the summary and in the filter.
-func (s *sectionID) isSearched() bool { return s.format != plainFormat || s.state != "" }
+// isOfKeeper reports whether the section has what a spout or a built-in bolt keeps under keys in JSON.
+func (s *sectionID) isOfKeeper() bool { return s.format == plainFormat && s.state == "" }
 
 // valueForm returns the form of the values of a section that is read in place.
 func (s *sectionID) valueForm() byte {

@@ -48,7 +48,7 @@ type table struct {
 type summary struct {
 	FilterAt int64         `json:"filter_at"` // where the sstable ends
 	Footer   uint32        `json:"footer"`    // the CRC-32C of its last footerSize bytes
-	Sections []sectionSize `json:"sections"`  // see sectionID.isSearched
+	Sections []sectionSize `json:"sections"`
 }
 
 // sectionSize has the numbers of a section in one table, or their sums.
@@ -57,6 +57,8 @@ type sectionSize struct {
 	Entries int    `json:"entries"`
 	Values  int    `json:"values"` // the entries that delete nothing
 	Bytes   int64  `json:"bytes"`
+	// HasOldSpellings is that of spill.Section.
+	HasOldSpellings bool `json:"old_spellings,omitempty"`
 }
 
 // entry is a change in a table; see sortkey.go.

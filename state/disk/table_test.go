@@ -53,7 +53,7 @@ func loadSections(s *Store, f func(*state.Change) error) (number uint64, firsts 
 		sections, readers = append(sections, section), append(readers, section.NewReader())
 		firsts[fmt.Sprint(last.Table, last.Name)] = true
 	}
-	number, err = s.LoadSections(InPlace{Selects: func(_, name string) bool { return name == "" }, Section: note}, func(c *state.Change) error {
+	number, err = s.LoadSections(InPlace{Selects: (*spill.Section).IsOfQuery, Section: note}, func(c *state.Change) error {
 		last.Parse([]byte(c.Key))
 		return f(c)
 	})
@@ -225,7 +225,7 @@ func TestSectionsOutlastMerges(t *testing.T) {
 	var section *spill.Section
 	var reader spill.Reader
 	note := func(s *spill.Section) { section, reader = s, s.NewReader() }
-	if _, err := s.LoadSections(InPlace{Selects: func(_, name string) bool { return name == "" }, Section: note}, func(*state.Change) error { return nil }); err != nil {
+	if _, err := s.LoadSections(InPlace{Selects: (*spill.Section).IsOfQuery, Section: note}, func(*state.Change) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 60 {
@@ -248,7 +248,7 @@ func TestADeclaredStateIsASectionWithItsTexts(t *testing.T) {
 	sortAlways(s)
 	var reader spill.Reader
 	var loaded, unread []string
-	o := InPlace{Selects: func(_, name string) bool { return name == "items" }, Section: func(s *spill.Section) { reader = s.NewReader() }}
+	o := InPlace{Selects: func(s *spill.Section) bool { return s.State == "items" }, Section: func(s *spill.Section) { reader = s.NewReader() }}
 	_, err := s.LoadSections(o, func(c *state.Change) error { loaded = append(loaded, c.Key); return nil })
 	if err == nil {
 		err = reader.Get(`["u2"]`, func(e *spill.Entry) { unread = append(unread, string(e.Row), fmt.Sprint(e.Written)) })
@@ -313,5 +313,37 @@ func TestAnyValueComesBackFromATable(t *testing.T) {
 	_, _, err := Read(dir, func(c *state.Change) error { got = append(got, *c); return nil })
 	if slices.Reverse(got); err != nil || fmt.Sprint(got) != fmt.Sprint(changes) {
 		t.Errorf("got %v: %v", got, err)
+	}
+}
+
+// A bolt looks up canonical keys, so it would miss one that a released version has spelled in another way, or rounded.
+func TestASectionTellsOfOldSpellings(t *testing.T) {
+	for key, isOld := range map[string]bool{
+		`["a\"b"]`: false, `["fe80::1e",1234]`: false, `["12345678901234567890"]`: false,
+		`["\u003c"]`: true, `[1e+21]`: true, `["a",18446744073709552000]`: true,
+	} {
+		count := func(key string) state.Change { return state.Change{Component: "count", Key: key, Value: []byte("1")} }
+		dir, _ := sortedDirectory(t, []state.Change{count(key)}, []state.Change{count(`[""]`), count(`["z"]`)})
+		s := mustOpen(t, dir)
+		sortAlways(s)
+		var told []bool
+		selects := func(section *spill.Section) bool { told = append(told, section.HasOldSpellings); return false }
+		_, err := s.LoadSections(InPlace{Selects: selects}, func(*state.Change) error { return nil })
+		if mustClose(t, s); err != nil || !slices.Equal(told, []bool{isOld}) {
+			t.Errorf("with the key %s, HasOldSpellings is %v: %v", key, told, err)
+		}
+	}
+}
+
+func TestManyDeletesShrinkTheTables(t *testing.T) {
+	var added, deleted []state.Change
+	for i := range 20_000 {
+		name := fmt.Sprintf("%06d", i)
+		added, deleted = append(added, ofQuery(1, 0, name, "row")), append(deleted, ofQuery(1, 0, name, ""))
+	}
+	dir, values := sortedDirectory(t, added, deleted[1:])
+	tables, _ := filepath.Glob(filepath.Join(dir, "*"+tableSuffix))
+	if info, err := os.Stat(tables[0]); err != nil || len(tables) != 1 || info.Size() > 4<<10 || len(values) != 1 {
+		t.Errorf("%d values are in the tables %v: %v", len(values), tables, err)
 	}
 }

@@ -11,6 +11,10 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
+
+	"github.com/gstorm/gstorm/internal/value/box"
+	"github.com/gstorm/gstorm/internal/value/jsontext"
+	"github.com/gstorm/gstorm/state"
 )
 
 const (
@@ -52,9 +56,11 @@ type tableWriter struct {
 	sst      sstable.RawWriter
 	filter   pebble.FilterWriter // nil: there are too many entries
 	filtered int
-	sections []sectionSize // see sectionID.isSearched
-	section  *sectionSize  // of the last entry; nil: there is none
-	isListed bool          // it is among sections
+	sections []sectionSize
+	section  *sectionSize // of the last entry; nil: there is none
+
+	isOfKeeper bool   // see sectionID.isOfKeeper
+	canonical  []byte // scratch memory
 }
 
 func (w *tableWriter) add(e *entry) error {
@@ -70,7 +76,10 @@ func (w *tableWriter) add(e *entry) error {
 	}
 	sequence := pebble.SeqNum(uint64(e.hash)<<numberBits | uint64(s.Entries))
 	s.Entries++
-	if w.isListed && w.filter != nil {
+	if w.isOfKeeper && !s.HasOldSpellings {
+		s.HasOldSpellings = w.mayBeOldSpelling(e.key[len(s.Prefix):])
+	}
+	if w.filter != nil {
 		if w.filtered++; w.filtered > mostFiltered {
 			w.filter = nil
 		} else {
@@ -83,12 +92,16 @@ func (w *tableWriter) add(e *entry) error {
 // begin begins the section of a key.
 func (w *tableWriter) begin(key []byte) error {
 	id, length, err := sectionOf(key)
-	w.section, w.isListed = &sectionSize{Prefix: slices.Clone(key[:length])}, id.isSearched()
-	if w.isListed {
-		w.sections = append(w.sections, *w.section)
-		w.section = &w.sections[len(w.sections)-1]
-	}
+	w.sections = append(w.sections, sectionSize{Prefix: slices.Clone(key[:length])})
+	w.section, w.isOfKeeper = &w.sections[len(w.sections)-1], id.space == valueSpace && id.isOfKeeper()
 	return err
+}
+
+// mayBeOldSpelling reports whether a key is not canonical, or has a number that a released version may have rounded.
+func (w *tableWriter) mayBeOldSpelling(key []byte) bool {
+	var err error
+	w.canonical, err = state.Key(w.canonical[:0], key)
+	return err != nil || !bytes.Equal(w.canonical, key) || jsontext.MayHaveLargeNumber(box.View(key))
 }
 
 // finish appends what follows the sstable.

@@ -282,9 +282,10 @@ func (w *Env) Restore(change *state.Change) (known bool, err error) {
 
 // RestoreSection implements checkpoint.Tasks. Each task of the component takes the entries of its own keys.
 func (w *Env) RestoreSection(section *spill.Section) {
-	for _, id := range w.Plan.Component(section.Component).TaskIDs {
+	c := w.Plan.Component(section.Component)
+	for _, id := range c.TaskIDs {
 		if w.Has(id) {
-			w.Tasks[id].Memory.sections.Add(section)
+			w.Tasks[id].Memory.sections.Add(section, c, id)
 		}
 	}
 }

@@ -456,7 +456,7 @@ func (m *Memory) resume(component any, restored func() error) error {
 		return cmp.Or(m.eviction.MakeRoom(len(key)+len(value)), restored())
 	})
 	if err == nil {
-		err = m.sections.RestoreQuery(component, m.spills)
+		err = m.sections.RestoreBuiltin(component, m.spills)
 	}
 	if r, ok := component.(spill.Restorer); ok && err == nil {
 		err = guard.Call(r.Restored)

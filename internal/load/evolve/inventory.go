@@ -148,7 +148,7 @@ func (inv *Inventory) Add(c *state.Change) error {
 }
 
 // AddSection counts the values that are left in their files, by estimates. Add has got the first value of their section, and a plan only depends
-// on one value of a query or a declared state.
+// on one value of the states that are read in place.
 func (inv *Inventory) AddSection(section *spill.Section) {
 	s := cmp.Or(inv.components[section.Component].sizes[section.State], &size{}) // a state may have the name of an outbox
 	s.values += uint64(section.Entries)

@@ -96,7 +96,8 @@ func (p *Plan) Rebuild() *plan.Rebuild { return p.rebuild }
 // KeepsValuesOf reports whether each value of a bolt's state stays as it is, in Convert and in the bolt's migrations. name is "" for what a built-in bolt keeps.
 func (p *Plan) KeepsValuesOf(id, name string) bool {
 	t := p.routes[id]
-	isRebuilt := p.rebuild != nil && slices.Contains(p.rebuild.Branch, id)
+	isCorrectedView := func(e plan.Exit) bool { return e.To == id && e.View }
+	isRebuilt := p.rebuild != nil && (slices.Contains(p.rebuild.Branch, id) || slices.ContainsFunc(p.rebuild.Exits, isCorrectedView))
 	mergesSharedViews := len(p.shared.leaving) > 0
 	mayBeRewritten := isRebuilt || p.migrating[id] || mergesSharedViews
 	if t == nil || mayBeRewritten {

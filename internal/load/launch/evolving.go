@@ -6,14 +6,12 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host"
 	"github.com/gstorm/gstorm/internal/load/budget"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
 	"github.com/gstorm/gstorm/internal/spill"
-	"github.com/gstorm/gstorm/internal/value/collection"
 	"github.com/gstorm/gstorm/state"
 	"github.com/gstorm/gstorm/state/selection"
 )
@@ -27,7 +25,7 @@ type Selective interface {
 // Sectioned is an optional interface of host.Commits that can leave large parts of the state in its files.
 type Sectioned interface {
 	// LoadSections is Load without the values that section gets; see disk.Store.LoadSections. memory is for sorting.
-	LoadSections(selects func(component, state string) bool, memory int64, f func(*state.Change) error, section func(*spill.Section)) (number uint64, err error)
+	LoadSections(selects spill.Selector, memory int64, f func(*state.Change) error, section func(*spill.Section)) (number uint64, err error)
 }
 
 // sortingShare is the part of the state's memory budget with which a store sorts its changes, and mostSorting its limit in bytes.
@@ -68,13 +66,8 @@ func newEvolving(commits host.Commits, p *plan.Plan, letters *deadletters.List, 
 	return e
 }
 
-// ReadsInPlace reports whether a plan has a state that can stay in the files of a Sectioned store.
-func ReadsInPlace(p *plan.Plan) bool {
-	return slices.ContainsFunc(p.Components, func(c plan.Component) bool { return statesInPlace(&c) != nil })
-}
-
 // readInPlace is read, but leaves the large parts of some states to section. selects may be nil for none.
-func (e *evolving) readInPlace(of selection.Selection, selects func(component, state string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+func (e *evolving) readInPlace(of selection.Selection, selects spill.Selector, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
 	if e.sorting == 0 || selects == nil {
 		return e.read(of, f)
 	}
@@ -110,30 +103,12 @@ func (e *evolving) LoadInPlace(f func(*state.Change) error, section func(*spill.
 	return e.load(e.staysInPlace, f, section)
 }
 
-// staysInPlace reports whether a component can read the stored values of a state as they are.
-func (e *evolving) staysInPlace(id, name string) bool {
-	return slices.Contains(statesInPlace(e.wired.Component(id)), name) && e.plan.KeepsValuesOf(id, name)
+// staysInPlace reports whether a component can read the stored values of a section as they are.
+func (e *evolving) staysInPlace(s *spill.Section) bool {
+	return readsSection(e.wired.Component(s.Component), s) && e.plan.KeepsValuesOf(s.Component, s.State)
 }
 
-// statesInPlace returns the states that a component can read in place: "" for that of a query, and the declared ones that are neither collections
-// nor have a time to live. c may be nil.
-func statesInPlace(c *plan.Component) (names []string) {
-	if c == nil || c.Kind != gstorm.BoltKind {
-		return nil
-	}
-	if concurrency, _, _ := c.Config.Int(gstorm.Concurrency); c.IsStatefulQuery() && concurrency <= 1 { // it was validated
-		return []string{""}
-	}
-	declared, _ := c.Config[gstorm.States].(map[string]any)
-	for name, options := range declared {
-		if settings, _ := options.(map[string]any); settings["ttl"] == nil && collection.KindOf(options) == "" {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-func (e *evolving) load(inPlace func(component, state string) bool, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+func (e *evolving) load(inPlace spill.Selector, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
 	of := e.own
 	if e.converts {
 		of = nil // keys and components may change
@@ -162,8 +137,8 @@ func (e *evolving) load(inPlace func(component, state string) bool, f func(*stat
 func (e *evolving) makePlan(connectors evolve.Surveyor) (err error) {
 	inv := &evolve.Inventory{}
 	_, isPartial := e.Commits.(Selective)
-	isOnlyCounted := func(id, name string) bool { // the version lacks the bolts of its shared views so far
-		return name == "" || slices.Contains(statesInPlace(e.version.Component(id)), name)
+	isOnlyCounted := func(s *spill.Section) bool { // the version lacks the bolts of its shared views so far
+		return s.IsOfQuery() || readsSection(e.version.Component(s.Component), s)
 	}
 	if e.loaded, err = e.readInPlace(selection.Of(e.version, nil), isOnlyCounted, inv.Add, inv.AddSection); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/value/jsontext"
 	"github.com/gstorm/gstorm/state"
 )
 
@@ -96,7 +97,7 @@ var token = regexp.MustCompile(`"(?:\\.|[^"\\])*"|-?[0-9][0-9.eE+-]*`)
 
 // replaceLarge replaces the numbers in a key that are beyond int64.
 func replaceLarge(key string, replace func(number string) string) string {
-	if !mayHaveLarge(key) {
+	if !jsontext.MayHaveLargeNumber(key) {
 		return key
 	}
 	return token.ReplaceAllStringFunc(key, func(text string) string {
@@ -105,25 +106,6 @@ func replaceLarge(key string, replace func(number string) string) string {
 		}
 		return text
 	})
-}
-
-// mayHaveLarge reports whether a key has 19 digits in a row, or an exponent, outside of a plain string.
-func mayHaveLarge(key string) bool {
-	digits := -1 // since the start of a value; -1: this is no number
-	for i := range len(key) {
-		switch c := key[i]; {
-		case c == '[' || c == ',' || c == ':':
-			digits = 0
-		case digits < 0, c == '-' || c == '.':
-		case c == 'e' && digits > 0, digits == 18 && c >= '0' && c <= '9':
-			return true
-		case c >= '0' && c <= '9':
-			digits++
-		default:
-			digits = -1
-		}
-	}
-	return false
 }
 
 // asFloat returns a number as encoding/json writes the nearest float, and whether it is beyond int64.

@@ -151,7 +151,7 @@ func (h *hosted) restore(k *keeper) {
 	for t, entries := range tables {
 		section := spilltest.Section(entries, []int{1, 10_000}[h.starts/2%2])
 		section.Format, section.Table = t.format, t.id
-		h.must(k.RestoreInPlace(section, section.NewReader()))
+		h.must(k.RestoreInPlace(spill.Share{Section: section, Reader: section.NewReader()}))
 	}
 }
 

@@ -176,9 +176,10 @@ func (k *keeper) adopt(found *storedKey, key string) error {
 	return nil
 }
 
-// RestoreInPlace implements spill.InPlaceRestorer.
-func (k *keeper) RestoreInPlace(section *spill.Section, reader spill.Reader) (err error) {
+// RestoreInPlace implements spill.InPlaceRestorer. The tasks of a query divide its entries themselves.
+func (k *keeper) RestoreInPlace(share spill.Share) (err error) {
 	defer spill.Recover(&err)
+	section := share.Section
 	name := fmt.Sprint("table ", section.Table)
 	found := storedKey{table: section.Table, followsClock: section.Format == entrykey.FollowsClock}
 	if err := k.adopt(&found, name); err != nil {
@@ -188,7 +189,7 @@ func (k *keeper) RestoreInPlace(section *spill.Section, reader spill.Reader) (er
 		return fmt.Errorf("the stored %s belongs to another query", name)
 	}
 	table := &k.storedTables()[found.table]
-	share := spill.Share{Section: section, Reader: reader, Tasks: 1}
+	share.Tasks = 1
 	if k.peers != nil && !table.Shared {
 		share.Tasks = k.peers.Count
 	}

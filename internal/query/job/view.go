@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/internal/model/keys"
 	"github.com/gstorm/gstorm/internal/query/tablefile"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -131,6 +132,12 @@ func (v *view) SaveState(put func(key string, value json.RawMessage)) error {
 // RestoreState implements gstorm.Keeper.
 func (v *view) RestoreState(_ string, row json.RawMessage) error {
 	v.shown = slices.Clone(row)
+	return nil
+}
+
+// RestoreInPlace implements spill.InPlaceRestorer.
+func (*view) RestoreInPlace(share spill.Share) error {
+	share.Reader.Release()
 	return nil
 }
 

@@ -1,9 +1,11 @@
 package keyed
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/value/box"
 )
 
 // This file loads the entries of a table that is read in place before an access needs them; see spill.Unread.
@@ -21,10 +23,43 @@ type inPlace struct {
 // a disk, which gets the errors.
 func (t *Table) ReadInPlace(share spill.Share, check func(*spill.Entry) error) {
 	t.Store.tracked = true
-	unread, err := spill.NewUnread(share, func(e *spill.Entry, isAsked bool) {
+	t.readShare(share, func(e *spill.Entry, isAsked bool) {
 		spill.Check(t.Store.disk.Fail(check(e)))
 		t.take(e, isAsked)
 	})
+}
+
+// ReadInPlace adds the entries of a share to those that were restored. decode returns the object of one, and must keep no part of it. None
+// of these objects is scheduled. The table must have a disk, which gets the errors.
+func (o *Objects[T]) ReadInPlace(share spill.Share, decode func(*spill.Entry) (T, error)) {
+	o.track()
+	o.decode = decode
+	o.table.readShare(share, func(e *spill.Entry, _ bool) {
+		i := newItem[T](box.View(e.Key))
+		var err error
+		i.Value, err = decode(e)
+		spill.Check(o.store.disk.Fail(err))
+		i.entry.stored = true
+		o.table.place(i.Key(), &i.entry)
+	})
+}
+
+// peekUnread returns the object of a key that is not loaded yet, or nil.
+func (o *Objects[T]) peekUnread(key string) (found *T) {
+	if o.table.inPlace == nil {
+		return nil
+	}
+	var undecoded error
+	err := o.table.inPlace.Peek(key, func(e *spill.Entry) {
+		found = new(T)
+		*found, undecoded = o.decode(e)
+	})
+	spill.Check(o.store.disk.Fail(errors.Join(err, undecoded)))
+	return found
+}
+
+func (t *Table) readShare(share spill.Share, take func(e *spill.Entry, isAsked bool)) {
+	unread, err := spill.NewUnread(share, take)
 	t.inPlace = &inPlace{Unread: unread}
 	t.checkLoad(err)
 }

@@ -18,6 +18,7 @@ type Objects[T any] struct {
 	codec   Codec[T]
 	unsaved bool // see NeverSaved
 	writer  Writer
+	decode  func(*spill.Entry) (T, error) // see ReadInPlace
 
 	heap  []scheduled[T]
 	queue *spill.Queue // the schedule of the objects that were evicted; nil: there is no disk
@@ -101,11 +102,11 @@ func (o *Objects[T]) HasSpilled() bool { return o.table.HasSpilled() }
 func (o *Objects[T]) Peek(key string) (_ *T, err error) {
 	defer spill.Recover(&err)
 	e := o.table.hashed.get(key)
-	if e == nil && o.table.HasSpilled() {
+	if e == nil && o.table.spilled != nil {
 		e = o.table.read(key)
 	}
 	if e == nil {
-		return nil, nil
+		return o.peekUnread(key), nil
 	}
 	return &itemOf[T](e).Value, nil
 }

@@ -85,7 +85,7 @@ func (d *inDirectory) Load(each func(*state.Change) error) (uint64, error) {
 }
 
 // LoadSections implements launch.Sectioned.
-func (d *inDirectory) LoadSections(selects func(component, state string) bool, memory int64, each func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+func (d *inDirectory) LoadSections(selects spill.Selector, memory int64, each func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
 	withAdvice := func(s *spill.Section) {
 		newReader := s.NewReader
 		s.NewReader = func() spill.Reader { return advisingReader{newReader(), d.dir} }
