@@ -22,9 +22,10 @@ type Collections struct {
 	byAge   list.List // of *Collection, the least recently written first; empty without a ttl
 	journal collection.Journal
 
-	spilled *spilled // nil: all collections stay in memory
-	entries int64    // in memory, if they can spill
-	drained []Change // taken from journal by Evict
+	spilled *spilled      // nil: all collections stay in memory
+	unread  *spill.Unread // nil: they are not read in place
+	entries int64         // in memory, if they can spill
+	drained []Change      // taken from journal by Evict
 }
 
 // Collection is the list, map or set of one key.

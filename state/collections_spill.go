@@ -30,6 +30,9 @@ func (s *Collections) find(key []byte) *Collection {
 	if c == nil && s.spilled.used() {
 		c = s.fetch(key)
 	}
+	if c == nil {
+		c = s.loadUnread(key)
+	}
 	if c != nil {
 		c.hot = true
 	}
@@ -41,17 +44,31 @@ func (s *Collections) fetch(key []byte) *Collection {
 	if record == nil {
 		return nil
 	}
+	c := s.decode(string(key), record, written)
+	if c != nil {
+		c.synced = true
+		s.add(c) // as the youngest, which only delays its removal
+	}
+	return c
+}
+
+// appendStored appends an entry to the record of a collection.
+func appendStored(record []byte, position int64, value []byte) []byte {
+	return append(binary.AppendUvarint(binary.AppendUvarint(record, uint64(position)), uint64(len(value))), value...)
+}
+
+// decode returns the collection of a record, whose memory it keeps; nil: the record is damaged, and the disk has that error.
+func (s *Collections) decode(key string, record []byte, written int64) *Collection {
 	var entries []collection.Stored
 	for r := (packed{record}); len(r.rest) > 0; {
 		entries = append(entries, collection.Stored{Position: int64(r.uvarint()), Value: r.text(r.uvarint())})
 	}
-	c := &Collection{key: string(key), written: written, synced: true}
+	c := &Collection{key: key, written: written}
 	var err error
 	if c.Collection, err = s.journal.Restore(s.kind, c.key, entries); err != nil {
 		_ = s.spilled.space.Fail(err) // the disk keeps it
 		return nil
 	}
-	s.add(c) // as the youngest, which only delays its removal
 	return c
 }
 
@@ -95,7 +112,7 @@ func (s *Collections) Evict(share float64) error {
 		if !c.synced {
 			var record []byte
 			for e := range c.Stored() {
-				record = append(binary.AppendUvarint(binary.AppendUvarint(record, uint64(e.Position)), uint64(len(e.Value))), e.Value...)
+				record = appendStored(record, e.Position, e.Value)
 			}
 			if err := d.write([]byte(c.key), record, c.written); err != nil {
 				return err

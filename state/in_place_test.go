@@ -1,9 +1,11 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
+	"github.com/gstorm/gstorm/internal/value/collection"
 )
 
 // A state that is read in place is a map, also in what its checkpoints add up to. No deleted value comes back, whatever was loaded or evicted.
@@ -54,6 +57,59 @@ func TestAStateThatIsReadInPlaceIsAMap(t *testing.T) {
 					}
 				})
 				if err != nil || !maps.Equal(stored, model) || table.Evict(rapid.Float64Range(0, 1).Draw(t, "share")) != nil {
+					t.Fatalf("stored: %v, want %v: %v", stored, model, err)
+				}
+			},
+		})
+	})
+}
+
+// Lists that are read in place have all their items, also the one whose first entry was loaded. No cleared one comes back.
+func TestListsThatAreReadInPlaceAreLists(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		keys := rapid.SampledFrom(rapid.SampledFrom([][]string{{`[1]`, `[12]`, `[2]`, `["a,1"]`, `["a"]`, `["é"]`}, {`[]`}}).Draw(t, "keys"))
+		name, model, stored := entryState(collection.List, "l"), map[string][]int{}, map[string]string{}
+		var entries []spill.Entry
+		for _, key := range rapid.SliceOfNDistinct(keys, 1, -1, rapid.ID).Draw(t, "stored") {
+			first := rapid.IntRange(-3, 9).Draw(t, "first position")
+			for i := range rapid.IntRange(1, 12).Draw(t, "length") {
+				model[key], stored[entryKey(key, int64(first+i))] = append(model[key], i), strconv.Itoa(i)
+			}
+		}
+		sorted := slices.Sorted(maps.Keys(stored))
+		for _, key := range sorted[1:] {
+			entries = append(entries, spill.Entry{Key: []byte(key), Row: []byte(stored[key])})
+		}
+		lists, section := NewCollections("l", collection.List, 0), spilltest.Section(entries, rapid.IntRange(0, 30).Draw(t, "estimate"))
+		lists.SpillTo((&spilltest.Store{}).Disk())
+		loader := Loader{Collections: map[string]*Collections{"l": lists}}
+		err := loader.Load(&Change{State: name, Key: sorted[0], Value: []byte(stored[sorted[0]])})
+		section.State = name
+		loader.ReadInPlace(spill.Share{Section: section, Reader: section.NewReader(), Tasks: 1, Owns: func(*spill.Entry) bool { return true }})
+		if _, failed := loader.Finish(); err != nil || failed != nil {
+			t.Fatal(err, failed)
+		}
+		t.Repeat(map[string]func(*rapid.T){
+			"get": func(t *rapid.T) {
+				key := keys.Draw(t, "key")
+				want, _ := json.Marshal(model[key])
+				if got := cmp.Or(string(lists.Text([]byte(key), 0)), "null"); got != string(want) {
+					t.Fatalf("%s has %s, want %s", key, got, want)
+				}
+			},
+			"clear": func(t *rapid.T) {
+				key := keys.Draw(t, "key")
+				if delete(model, key); lists.Put([]byte(key), []byte("[[]]"), 0) != nil {
+					t.Fatal("the list can't be cleared")
+				}
+			},
+			"checkpoint and evict": func(t *rapid.T) {
+				lists.Changes(0, func(c Change) { delete(stored, c.Key) })
+				items := 0
+				for _, list := range model {
+					items += len(list)
+				}
+				if err := lists.Evict(1); err != nil || len(stored) != items {
 					t.Fatalf("stored: %v, want %v: %v", stored, model, err)
 				}
 			},

@@ -23,7 +23,8 @@ func (s *Sections) Add(section *spill.Section, c *plan.Component, task int) {
 	share.Owns = func(e *spill.Entry) bool {
 		stored := state.Change{State: section.State, Key: box.View(e.Key)}
 		owner, err := selection.Owner(c, &stored)
-		return owner == task || err != nil || selection.OfAllTasks(c, stored.Key) // no tuple has a key that is damaged
+		_, key := stored.Declared()
+		return owner == task || err != nil || selection.OfAllTasks(c, key) // no tuple has a key that is damaged
 	}
 	if section.State == "" {
 		s.ofBuiltin = append(s.ofBuiltin, share)
@@ -33,9 +34,9 @@ func (s *Sections) Add(section *spill.Section, c *plan.Component, task int) {
 }
 
 // RestoreDeclared gives the declared states their sections. Their disk gets the errors.
-func (s *Sections) RestoreDeclared(table *state.Table) {
+func (s *Sections) RestoreDeclared(loader *state.Loader) {
 	for _, share := range s.declared {
-		table.State(share.Section.State).ReadInPlace(share)
+		loader.ReadInPlace(share)
 	}
 	s.declared = nil
 }

@@ -27,7 +27,7 @@ func (m *Memory) declareCollections(declared map[string]any, ttl map[string]time
 func (w *Env) FinishRestore() (err error) {
 	for _, t := range w.Own {
 		if m := t.Memory; m.loader != nil {
-			m.sections.RestoreDeclared(m.Table)
+			m.sections.RestoreDeclared(m.loader)
 			versions := t.findOutdated()
 			if m.obsolete, err = m.loader.Finish(); err != nil {
 				return fmt.Errorf("component %q: %w", t.Component.ID, err)

@@ -150,7 +150,8 @@ func (inv *Inventory) Add(c *state.Change) error {
 // AddSection counts the values that are left in their files, by estimates. Add has got the first value of their section, and a plan only depends
 // on one value of the states that are read in place.
 func (inv *Inventory) AddSection(section *spill.Section) {
-	s := cmp.Or(inv.components[section.Component].sizes[section.State], &size{}) // a state may have the name of an outbox
+	_, name := state.CollectionOf(section.State)
+	s := cmp.Or(inv.components[section.Component].sizes[cmp.Or(name, section.State)], &size{}) // a state may have the name of an outbox
 	s.values += uint64(section.Entries)
 	for _, sampled := range section.Sample {
 		s.bytes += uint64(sampled.Size) << spill.SampleBits

@@ -105,7 +105,8 @@ func (e *evolving) LoadInPlace(f func(*state.Change) error, section func(*spill.
 
 // staysInPlace reports whether a component can read the stored values of a section as they are.
 func (e *evolving) staysInPlace(s *spill.Section) bool {
-	return readsSection(e.wired.Component(s.Component), s) && e.plan.KeepsValuesOf(s.Component, s.State)
+	_, name := declarationOf(s)
+	return readsSection(e.wired.Component(s.Component), s) && e.plan.KeepsValuesOf(s.Component, name)
 }
 
 func (e *evolving) load(inPlace spill.Selector, f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {

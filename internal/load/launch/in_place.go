@@ -1,12 +1,14 @@
 package launch
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/collection"
+	"github.com/gstorm/gstorm/state"
 )
 
 // This file says which state can stay in the files of a Sectioned store.
@@ -18,16 +20,27 @@ func ReadsInPlace(p *plan.Plan) bool {
 
 // readsSection reports whether a component can read a section in place. c may be nil.
 func readsSection(c *plan.Component, s *spill.Section) bool {
-	if !slices.Contains(statesInPlace(c), s.State) {
+	kind, name := declarationOf(s)
+	if !slices.Contains(statesInPlace(c), name) {
 		return false
 	}
-	hasSameKindOfKeys := s.State != "" || s.IsOfQuery() == c.IsStatefulQuery()
+	if name != "" {
+		declared, _ := c.Config[gstorm.States].(map[string]any)
+		return kind == collection.KindOf(declared[name]) // otherwise its values are converted
+	}
+	hasSameKindOfKeys := s.IsOfQuery() == c.IsStatefulQuery()
 	findsItsKeys := !s.HasOldSpellings || isStoredView(c)
 	return hasSameKindOfKeys && findsItsKeys
 }
 
-// statesInPlace returns the states that a component can read in place: "" for that of a built-in bolt, and the declared ones that are neither
-// collections nor have a time to live. c may be nil.
+// declarationOf returns the state that a section belongs to, as its bolt has declared it. kind is "" unless it is a collection.
+func declarationOf(s *spill.Section) (kind collection.Kind, name string) {
+	kind, name = state.CollectionOf(s.State)
+	return kind, cmp.Or(name, s.State)
+}
+
+// statesInPlace returns the states that a component can read in place: "" for that of a built-in bolt, and the declared ones without a time
+// to live. c may be nil.
 func statesInPlace(c *plan.Component) (names []string) {
 	if c == nil || c.Kind != gstorm.BoltKind {
 		return nil
@@ -39,7 +52,7 @@ func statesInPlace(c *plan.Component) (names []string) {
 	}
 	declared, _ := c.Config[gstorm.States].(map[string]any)
 	for name, options := range declared {
-		if settings, _ := options.(map[string]any); settings["ttl"] == nil && collection.KindOf(options) == "" {
+		if settings, _ := options.(map[string]any); settings["ttl"] == nil {
 			names = append(names, name)
 		}
 	}
