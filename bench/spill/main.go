@@ -33,6 +33,7 @@ var (
 	size    = flag.Int("size", 200, "`BYTES` of each value's string")
 	updates = flag.Uint64("updates", 1_000_000, "number of tuples with random keys")
 	skewed  = flag.Bool("skewed", false, "draw the keys from a Zipf distribution with exponent 1.1, not uniformly")
+	whole   = flag.Bool("whole", false, "restore the whole state, as one of several workers does")
 	dir     = flag.String("state", "", "the `DIRECTORY` of the checkpoints; required")
 	profile = flag.String("cpuprofile", "", "write a CPU profile to `FILE`")
 )
@@ -90,7 +91,7 @@ type inPlace struct{ *disk.Store }
 // LoadInPlace leaves the counts in their files.
 func (s inPlace) LoadInPlace(f func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
 	const sortingShare = 8
-	isCounted := func(s *spill.Section) bool { return s.State == counted.Name }
+	isCounted := func(s *spill.Section) bool { return s.State == counted.Name && !*whole }
 	return s.LoadSections(disk.InPlace{Selects: isCounted, Memory: *budget << 20 / sortingShare, Section: section}, f)
 }
 

@@ -9,6 +9,7 @@ import (
 	"math"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/codec"
@@ -148,6 +149,9 @@ func (f *files) noteContent(t *tail) {
 	}
 	sum := t.prefixSum()
 	isAddedSinceLastRun := len(f.begun) > 0 && f.begun[t.name].Offset == 0
+	if isOfLog := f.found[t.name] != nil || logname.IsLog(t.name); isAddedSinceLastRun && !isOfLog && f.warnOfReplacement(t.name) {
+		return
+	}
 	isComparable := sum != nil && t.reached().Line >= fewestEditedLines
 	if !isAddedSinceLastRun || !isComparable {
 		return
@@ -181,6 +185,22 @@ func (f *files) noteContent(t *tail) {
 			return
 		}
 	}
+}
+
+// warnOfReplacement warns, and returns true, if a new file is named like a second version of one that was read and is gone, as "day-v2.csv" is of "day.csv".
+func (f *files) warnOfReplacement(name string) bool {
+	ending := filepath.Ext(name)
+	stem := strings.TrimSuffix(name, ending)
+	for end := len(stem) - 1; end > len(stem)-len(filepath.Base(stem)); end-- {
+		original := stem[:end] + ending
+		if !strings.ContainsRune("-_ .(", rune(stem[end])) || f.begun[original].Offset == 0 || slices.Contains(f.all, original) {
+			continue
+		}
+		f.task.Logger.Warn("a file is named like a new version of one that was read and is gone, and the rows of both count. If it replaces that file, "+repairAdvice,
+			slog.String("file", name), slog.String("original", original))
+		return true
+	}
+	return false
 }
 
 func warnOfDuplicate(task *gstorm.TaskContext, name, original string) {

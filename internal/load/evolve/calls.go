@@ -1,10 +1,12 @@
 package evolve
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/query/job"
 )
 
@@ -170,4 +172,33 @@ func withSameCode(parts []*part, id string) (ids []string) {
 // isDeclaredFunction reports whether a part of the new version answers the calls of a function that SQL has declared, and not those of a flow's steps.
 func (d *part) isDeclaredFunction() bool {
 	return d.of != nil && d.of.IsSQLFunction() && !job.RunsSteps(d.Class)
+}
+
+// EditedSteps returns the bolts of the version with a function whose source text is another one than in the last run. Other edits of code go unnoticed.
+func (p *Plan) EditedSteps() []string { return p.editedSteps }
+
+// warnOfEditedSteps names a bolt whose function was edited or removed, if state after it keeps the results of the former code.
+func (d *deciding) warnOfEditedSteps(o *part) {
+	n := d.next[o]
+	if n == nil || o.Unused || n.Steps == nil {
+		return
+	}
+	if isGone := func(digest string) bool { return !slices.Contains(n.Steps, digest) }; !slices.ContainsFunc(o.Steps, isGone) {
+		return
+	}
+	d.editedSteps = append(d.editedSteps, n.ID)
+	var mixing []string
+	for _, stored := range d.stored {
+		next := d.next[stored]
+		if next == nil || next.Kind == sinkKind || !next.stateful() || d.clearing(ref{component: stored.ID}) != nil {
+			continue
+		}
+		if next == n || d.version.LeadsTo(n.ID, func(c *plan.Component) bool { return c.ID == next.ID }) {
+			mixing = append(mixing, next.ID)
+		}
+	}
+	if mixing != nil {
+		d.Warnings = append(d.Warnings, fmt.Sprintf("a function of %s was edited, and the state of %s keeps the results of its former code. If the edit should apply to earlier input too, run with %s",
+			n.ID, strings.Join(mixing, ", "), rebuildChoice(n.ID)+d.writeFlag(n)))
+	}
 }

@@ -65,6 +65,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 		d.warnOfFormerRows(o)
 		d.noteRereads(o)
 		d.warnOfSkippedSteps(o)
+		d.warnOfEditedSteps(o)
 		d.refuseRivalChanges(o)
 	}
 	d.explainRefusedQueries()

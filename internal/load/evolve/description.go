@@ -101,6 +101,8 @@ type part struct {
 	Filters *int `json:"filters,omitempty"`
 	// Code has a digest for each step of a function over a table, whose query stores the results.
 	Code []string `json:"code,omitempty"`
+	// Steps has the sorted digests of the functions among its fused steps, as far as they are known. They only serve a warning.
+	Steps []string `json:"steps,omitempty"`
 	// Arguments are the fields that such a function gets.
 	Arguments []string `json:"arguments,omitempty"`
 
@@ -161,6 +163,7 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 	}
 	d.KeyTypes, d.Filters = keytypes.Of(c, d.Key), countFilters(c.Fused)
 	d.Code, _, _ = c.Component.Config.Strings(gstorm.CallCode) // gstorm has written it
+	d.Steps = digestsOf(c.Fused)
 	d.Arguments = flowsql.ArgumentsOf(c.Component.Config)
 	return d
 }
@@ -170,6 +173,16 @@ func countFilters(steps []gstorm.Step) *int {
 		return nil
 	}
 	return new(len(slices.DeleteFunc(slices.Clone(steps), func(s gstorm.Step) bool { return s.Op != "filter" })))
+}
+
+func digestsOf(steps []gstorm.Step) (digests []string) {
+	for _, step := range steps {
+		if step.Code != "" {
+			digests = append(digests, step.Code)
+		}
+	}
+	slices.Sort(digests)
+	return digests
 }
 
 func declaredStates(c *plan.Component) []string {

@@ -62,6 +62,7 @@ type Plan struct {
 	foreign   bool
 
 	editedQueries []EditedQuery
+	editedSteps   []string
 }
 
 // RefusedError says that a version of a topology would misread stored state, or count input again.
@@ -230,7 +231,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored[len(stored)-1].Floor = nil
 			stored[len(stored)-1].Since = ""
 			if n := find(fresh, o.ID); n != nil {
-				stored[len(stored)-1].Filters = n.Filters
+				stored[len(stored)-1].Filters, stored[len(stored)-1].Steps = n.Filters, n.Steps
 			}
 		}
 	}
@@ -292,7 +293,7 @@ func twins(fresh []*part) (warnings []string) {
 	for _, n := range fresh {
 		if n.Name == "" && n.stateful() && (n.Opaque || !n.Builtin) {
 			same := *n
-			same.ID = ""
+			same.ID, same.Steps = "", nil
 			key := string(encode(same))
 			groups[key] = append(groups[key], n.ID)
 		}

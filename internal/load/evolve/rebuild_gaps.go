@@ -261,7 +261,7 @@ func (p *Plan) siblingAdvice() string {
 
 // rewriteAdvice returns a sentence about the way to repair a result without its history; "": there is none.
 func (p *Plan) rewriteAdvice(r result) string {
-	if r.storingSink == "" || p.rebuild.Compares {
+	if readsInputAgain := len(p.resetFiles) > 0 || len(p.rereads) > 0; r.storingSink == "" || p.rebuild.Compares || readsInputAgain {
 		return ""
 	}
 	return fmt.Sprintf(". If only the table is wrong, as after an edit by hand or a restore, write %s in place of its rebuild: the job then writes the totals that it has stored", flag(Reset, r.storingSink))

@@ -23,11 +23,11 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		}
 		isEqual := output.Tables != nil && !output.Differs()
 		switch {
-		case !slices.ContainsFunc(v.plan.Calls(), isShared):
+		case slices.Contains(differing, output), !slices.ContainsFunc(v.plan.Calls(), isShared):
 		case output.Tables == nil && output.lacksInput:
 			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
 		case !isEqual || !output.hasOpenWindows || output.hasNewFailures:
-		case v.losses(append(slices.Clip(differing), output)) > v.losses(differing):
+		case v.wouldLoseInput(output, differing), !output.hasStaleWindows && v.wouldGetFloor(output, differing):
 			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
 		default:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
@@ -35,6 +35,17 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		}
 	}
 	return others
+}
+
+// wouldLoseInput reports whether the rebuild of some outputs would lack more input if it included another one. Its first rows may, if they were not compared.
+func (v *verification) wouldLoseInput(added *Output, rebuilt []*Output) bool {
+	return added.skipsEarliest || v.losses(append(slices.Clip(rebuilt), added)) > v.losses(rebuilt)
+}
+
+// wouldGetFloor reports whether an output would no longer take some late rows if the rebuild of others included it.
+func (v *verification) wouldGetFloor(added *Output, rebuilt []*Output) bool {
+	floors := func(outputs []*Output) int { return len(v.planWith(v.repairSettings(outputs)).FloorWarnings()) }
+	return floors(append(slices.Clip(rebuilt), added)) > floors(rebuilt)
 }
 
 // losses returns for how many reasons the rebuild of some outputs would lack input.
@@ -55,7 +66,7 @@ func (v *verification) withEditedQuery(rebuilt []*Output) (others []*Output) {
 	for _, output := range v.report.Outputs {
 		isEdited := slices.ContainsFunc(edited, func(q evolve.EditedQuery) bool { return v.leadsTo(q.ID, output.id) })
 		isEqual := output.Tables != nil && !output.Differs()
-		if isEdited && isEqual && v.losses(append(slices.Clip(rebuilt), output)) <= v.losses(rebuilt) {
+		if isEdited && isEqual && !slices.Contains(rebuilt, output) && !v.wouldLoseInput(output, rebuilt) {
 			output.Notes = append(output.Notes, "the repair includes it, because its query was edited")
 			others = append(others, output)
 		}
@@ -92,10 +103,14 @@ func (v *verification) keepEditedQueries(settings gstorm.Config, noted *Output) 
 func (v *verification) nextRepair(output *Output) string {
 	own := v.planWith(v.repairSettings([]*Output{output}))
 	switch {
+	case output.skipsEarliest:
+		return "restore the input, and add --rebuild " + output.Name
 	case own.SafeSince() != "":
 		return fmt.Sprintf("after the repair, run the job with --rebuild %s --since %s", output.Name, own.SafeSince())
 	case slices.ContainsFunc(own.Doubts(), losesInput):
 		return "restore the input, and add --rebuild " + output.Name
+	case output.hasOpenWindows && own.FloorWarnings() != nil:
+		return "add --rebuild " + output.Name + ", if it gets no late rows for the time whose input is gone"
 	}
 	return "verify it again afterwards"
 }

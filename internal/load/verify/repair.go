@@ -24,7 +24,8 @@ const earlierRows = "rows from before a change of that table may be right as the
 func (v *verification) planRepair() {
 	var rebuilt, keyless []*Output
 	for _, output := range v.report.Outputs {
-		if !output.Differs() && !output.isRestored && !output.lacksTable {
+		needsNewWindows := output.hasStaleWindows && !output.hasGaps // otherwise withSameCode weighs what a rebuild would lose
+		if !output.Differs() && !output.isRestored && !output.lacksTable && !needsNewWindows {
 			continue
 		}
 		if output.isRestored {

@@ -300,7 +300,11 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 		v.noteOwnPeriod(output, result)
 		v.noteLaterKeys(output, result)
 	}
-	if output.hasOpenWindows = v.hasOpenWindows(id); output.hasOpenWindows && err == nil {
+	output.hasOpenWindows = v.hasOpenWindows(id)
+	followsEdit := slices.ContainsFunc(v.plan.EditedSteps(), func(step string) bool { return v.leadsTo(step, id) })
+	if output.hasStaleWindows = output.hasOpenWindows && followsEdit && err == nil; output.hasStaleWindows {
+		output.Skipped = cmp.Or(output.Skipped, "its open windows, which have the results of a function before its edit: --rebuild "+output.Name+" computes them again")
+	} else if output.hasOpenWindows && err == nil {
 		note := "windows that are still open, and rows that wait for the watermark, are not compared"
 		if causes := v.causesOfStaleWindows(id); causes != nil {
 			note += ": if " + strings.Join(causes, " or ") + " since they opened, --rebuild " + output.Name + " computes them again"
