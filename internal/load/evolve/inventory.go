@@ -38,6 +38,7 @@ type holdings struct {
 	watermark *int64                     // of a bolt; nil: it has none
 	ended     bool                       // see plan.EndOfInputKey
 	hasFloor  bool                       // see plan.FloorKey
+	missed    *int64                     // late.Floor.Missed; nil: its windows lack no rows
 	behind    bool                       // see plan.BehindKey
 	written   []timerange.FirstWritten   // by the tasks of a sink
 }

@@ -29,13 +29,15 @@ type gaps struct {
 
 	reach time.Duration // that the times above include; see extendFor
 
-	hole        string // advice about history.Extent.Hole; "": there is none
-	alsoExpired bool   // the oldest files are gone too, and should keep their rows
+	hole        string // history.Extent.Hole
+	holeRepair  string // plan.Plan.RepairFlags of its spout
+	hasExpired  bool   // the oldest input of a source is gone
 	holeWritten int64  // history.Extent.HoleWritten, if until does not cover that part
 }
 
 // noteEarlierReset adds the files that a spout has lost at a reset.
 func (g *gaps) noteEarlierReset(spout *part) {
+	g.hasExpired = true
 	g.noteLost(spout.ID, fmt.Sprintf("the history of %s is incomplete: it was reset without some files that it had read (once they are restored, %s with a rebuild reads them)",
 		spout.ID, flag(Reset, spout.ID)), spout.Lost)
 }
@@ -47,19 +49,33 @@ func (g *gaps) noteLost(spout, clause string, lost *history.LostFiles) {
 
 // noteHole notes the part of a spout's history that retention can't explain. It may be inside a range, whatever --since says.
 // repair is plan.Plan.RepairFlags of the spout. hasLostFiles says that files had expired before its last reset, which the extent does not know.
+// It is called for each spout that lacks input.
 func (g *gaps) noteHole(repair string, extent history.Extent, hasLostFiles bool) {
+	lacksItsBeginning := extent.HasExpired || hasLostFiles || extent.Hole == "" && !extent.IsEdited
+	g.hasExpired = g.hasExpired || lacksItsBeginning
 	if extent.Hole == "" {
 		return
 	}
-	flags := fmt.Sprintf("--accept %s %s", consent.Set{consent.Gaps, consent.Totals, consent.Deletes}, repair)
-	if extent.HasExpired || hasLostFiles { // totals need those
-		flags = fmt.Sprintf("--accept %s %s and a --since after the files that have expired", consent.Set{consent.Gaps, consent.Deletes}, repair)
-		g.alsoExpired = true
-	}
-	g.hole = fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, run the job with %s", extent.Hole, flags)
+	g.hole, g.holeRepair = extent.Hole, repair
 	if extent.GoneUntil == 0 {
 		g.holeWritten = max(g.holeWritten, extent.HoleWritten)
 	}
+}
+
+// alsoExpired reports whether there is a hole, and the oldest input of any source is gone too. That should keep its rows.
+func (g gaps) alsoExpired() bool { return g.hole != "" && g.hasExpired }
+
+// holeAdvice returns the sentences about the hole; "": there is none.
+func (g gaps) holeAdvice() string {
+	if g.hole == "" {
+		return ""
+	}
+	flags := fmt.Sprintf("--accept %s %s", consent.Set{consent.Gaps, consent.Totals, consent.Deletes}, g.holeRepair)
+	if g.hasExpired {
+		flags = fmt.Sprintf("--accept %s %s and a --since after the files that have expired. For all-time totals, restore these first",
+			consent.Set{consent.Gaps, consent.Deletes}, g.holeRepair)
+	}
+	return fmt.Sprintf(". Older files are left, but %s. Restore it; or, if it should never have counted, run the job with %s", g.hole, flags)
 }
 
 // extendFor makes the gaps end later by the longest reach of some results: a row that a join has matched with one that is gone lacks input too.
@@ -111,7 +127,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 			p.limitDeletes(exit, r, missing)
 		}
 	}
-	if deletesAll := p.accepted.Has(consent.Deletes) && p.since == ""; deletesAll && missing.alsoExpired && p.takesSince() {
+	if deletesAll := p.accepted.Has(consent.Deletes) && p.since == ""; deletesAll && missing.alsoExpired() && p.takesSince() {
 		p.Refusals = append(p.Refusals, fmt.Sprintf("%s would delete the rows of the files that have expired, and not only those of the file that was removed among the others: "+
 			"add a --since after the expired ones, or before them to delete their rows too", consent.Deletes.Flag()))
 	}
@@ -132,7 +148,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		p.safeSince = p.firstSince(missing.written + timerange.MostEast.Milliseconds())
 		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
 			time.UnixMilli(missing.written).Add(-missing.reach).UTC().Format(time.RFC3339), p.safeSince)
-	case missing.hole != "" && (missing.holeWritten > 0 || missing.alsoExpired):
+	case missing.hole != "" && missing.holeWritten > 0, missing.alsoExpired():
 	case canLimit && missing.until > 0 && p.lacksOpenRows(missing.until, missing):
 		advice = ". No --since avoids that, because rows that are still open have lost input: restore it"
 		if len(p.resetFiles) == 0 { // after a reset, a table that is left out counts its rows again
@@ -152,7 +168,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	if p.safeSince != "" {
 		advice += p.ownPeriodAdvice() + p.nearGapAdvice(missing)
 	}
-	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.hole})
+	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})
 	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" {
 		p.Refusals[len(p.Refusals)-1] += ", which can replace a whole row with a part. It is safer to use that --since"
 	}

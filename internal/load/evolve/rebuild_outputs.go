@@ -166,7 +166,10 @@ func (r *rebuilding) rowKeepers(id string, isAggregated bool) map[string]string 
 // OpenRows returns the first rows of an output whose windows are still open; nil: it has none, or they are not known. It is for plans of Recompute.
 func (p *Plan) OpenRows(output string) *history.Bound { return p.openRows[output] }
 
-// noteOpenRows sets the result of OpenRows for an exit. It follows addWatermark.
+// HasPartialWindows reports whether an output has open windows that began before their step was added or reset. It is for plans of Recompute.
+func (p *Plan) HasPartialWindows(output string) bool { return slices.Contains(p.partlyFilled, output) }
+
+// noteOpenRows sets the results of OpenRows and HasPartialWindows for an exit. It follows addWatermark.
 func (r *rebuilding) noteOpenRows(exit plan.Exit) {
 	if exit.Range == nil || !r.afterWindows(exit.From) {
 		return
@@ -182,6 +185,10 @@ func (r *rebuilding) noteOpenRows(exit plan.Exit) {
 		}
 		if isKnown && watermark != plan.EndOfInput && watermark != plan.NoWatermark {
 			r.openRows[exit.To] = exit.Range.FirstOpen(window, watermark)
+			firstOpen := func(at int64) string { return timerange.Column{Zone: exit.Range.Zone}.FirstOpen(window, at).Value }
+			if missed := r.stored(id).missed; missed != nil && !IsEarlier(firstOpen(*missed), firstOpen(watermark)) {
+				r.partlyFilled = append(r.partlyFilled, exit.To)
+			}
 		}
 		return
 	}

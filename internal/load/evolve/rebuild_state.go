@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/late"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/state"
@@ -37,6 +38,9 @@ func (h *holdings) noteForRebuild(c *state.Change) {
 		_, err := fmt.Sscanf(c.Key, plan.BehindKey, new(int))
 		h.behind = h.behind || err == nil
 		h.hasFloor = h.hasFloor || isFloor(c)
+		if floor := late.NewFloor(); isFloor(c) && json.Unmarshal(c.Value, &floor) == nil && floor.Missed != late.Never { // the host reports a damaged one
+			h.missed = &floor.Missed
+		}
 	}
 }
 

@@ -314,6 +314,7 @@ type rebuildPlan struct {
 	unread        []string // see Unread
 	withoutInput  []string // see HasHadNoInput
 	siblings      []string // see warnOfSiblings
+	partlyFilled  []string // see HasPartialWindows
 	floorWarnings []string // see FloorWarnings
 	undatedGaps   string   // see UndatedGaps
 	hasGaps       bool     // see HasGaps

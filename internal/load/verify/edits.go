@@ -37,9 +37,9 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 	return others
 }
 
-// wouldLoseInput reports whether the rebuild of some outputs would lack more input if it included another one. Its first rows may, if they were not compared.
+// wouldLoseInput reports whether the rebuild of some outputs would lack more input if it included another one.
 func (v *verification) wouldLoseInput(added *Output, rebuilt []*Output) bool {
-	return added.skipsEarliest || v.losses(append(slices.Clip(rebuilt), added)) > v.losses(rebuilt)
+	return added.skipsAllRows || v.losses(append(slices.Clip(rebuilt), added)) > v.losses(rebuilt)
 }
 
 // wouldGetFloor reports whether an output would no longer take some late rows if the rebuild of others included it.
@@ -103,7 +103,7 @@ func (v *verification) keepEditedQueries(settings gstorm.Config, noted *Output) 
 func (v *verification) nextRepair(output *Output) string {
 	own := v.planWith(v.repairSettings([]*Output{output}))
 	switch {
-	case output.skipsEarliest:
+	case output.skipsAllRows:
 		return "restore the input, and add --rebuild " + output.Name
 	case own.SafeSince() != "":
 		return fmt.Sprintf("after the repair, run the job with --rebuild %s --since %s", output.Name, own.SafeSince())

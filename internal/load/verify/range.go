@@ -33,7 +33,8 @@ func (v *verification) noteBeginning(o *Output, result history.Result) {
 	o.hasOlderRows = hasOlder || slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.HasOlderRows })
 	o.afterFirst, o.isAfterBeginning = result.Next.Value, !v.beginsBefore(o, result.Next)
 	hasLater = hasLater && v.beginsBefore(o, result.Earliest) // otherwise --since says that the later rows have their input
-	if o.skipsEarliest = result.SkipsEarliest; o.skipsEarliest {
+	if result.SkipsEarliest {
+		o.skipsAllRows = !slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Rows > 0 })
 		advice := "--since " + result.Next.Value + " leaves them out"
 		if hasLater {
 			advice = "A later --since leaves them out"

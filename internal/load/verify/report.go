@@ -65,8 +65,8 @@ type Output struct {
 	hasGaps           bool // a part of the history is gone, if only before the range
 	lacksInput        bool // a part of the history that it needs is gone
 	mayLoseRows       bool // its extra rows may be right ones, whose input is gone
-	hasStaleWindows   bool // a function before its open windows was edited since the last run
-	skipsEarliest     bool // see history.Result.SkipsEarliest
+	hasStaleWindows   bool // its open windows are known to differ from what the history gives
+	skipsAllRows      bool // its only rows are the earliest ones, which may lack input and still get more
 	isComparableLater bool // it is not compared, but would be with a later --since
 	hasNewFailures    bool // code before it has failed on more tuples than the job has dead letters of
 }

@@ -169,15 +169,6 @@ func (v *verification) recompute(ctx context.Context) error {
 	return nil
 }
 
-// ignoreOpenRows leaves out the rows of windows that were open at the checkpoint. A running job has usually closed and written them since.
-func (v *verification) ignoreOpenRows() {
-	for _, output := range v.report.Outputs {
-		for i := range output.Tables {
-			output.Tables[i].Open = 0
-		}
-	}
-}
-
 // noteTotalsOfCode says of the first equal table with totals of the user's code what its equality does not show.
 func (v *verification) noteTotalsOfCode() {
 	for _, output := range v.report.Outputs {
@@ -300,43 +291,13 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 		v.noteOwnPeriod(output, result)
 		v.noteLaterKeys(output, result)
 	}
-	output.hasOpenWindows = v.hasOpenWindows(id)
-	followsEdit := slices.ContainsFunc(v.plan.EditedSteps(), func(step string) bool { return v.leadsTo(step, id) })
-	if output.hasStaleWindows = output.hasOpenWindows && followsEdit && err == nil; output.hasStaleWindows {
-		output.Skipped = cmp.Or(output.Skipped, "its open windows, which have the results of a function before its edit: --rebuild "+output.Name+" computes them again")
-	} else if output.hasOpenWindows && err == nil {
-		note := "windows that are still open, and rows that wait for the watermark, are not compared"
-		if causes := v.causesOfStaleWindows(id); causes != nil {
-			note += ": if " + strings.Join(causes, " or ") + " since they opened, --rebuild " + output.Name + " computes them again"
-		}
-		output.Notes = append(output.Notes, note)
+	if output.hasOpenWindows = v.hasOpenWindows(id); output.hasOpenWindows && err == nil {
+		v.noteOpenWindows(output)
 	}
-}
-
-// causesOfStaleWindows returns a clause for each change that would have left the open windows of an output wrong, and that no plan shows.
-func (v *verification) causesOfStaleWindows(id string) (causes []string) {
-	if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, id) }) {
-		causes = append(causes, "your code has changed")
-	}
-	joinsTable := func(c plan.Component) bool { return v.leadsTo(c.ID, id) && len(v.version.LookupTables(c.ID)) > 0 }
-	if slices.ContainsFunc(v.version.Components, joinsTable) {
-		causes = append(causes, "a row of a joined table was backdated or corrected")
-	}
-	return causes
 }
 
 // isMostlyChanged reports whether so few rows of a table were compared that their equality says little.
 func isMostlyChanged(t rowdiff.Table) bool { return 2*t.Changed > t.Rows }
-
-// hasOpenWindows reports whether a bolt before an output has results that wait for the watermark.
-func (v *verification) hasOpenWindows(id string) bool {
-	for bolt, watermark := range v.plan.Rebuild().Watermarks {
-		if watermark != plan.EndOfInput && v.leadsTo(bolt, id) {
-			return true
-		}
-	}
-	return false
-}
 
 func (v *verification) leadsTo(from, to string) bool {
 	return v.version.LeadsTo(from, func(c *plan.Component) bool { return c.ID == to })
