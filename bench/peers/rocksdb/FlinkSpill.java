@@ -36,6 +36,8 @@ public final class FlinkSpill {
         configuration.setString("state.backend.type", "rocksdb");
         configuration.setString("state.backend.rocksdb.localdir", directory + "/rocksdb");
         configuration.setString("state.backend.rocksdb.use-bloom-filter", "true");
+        // Whole filters and indexes would take most of so small a cache.
+        configuration.setString("state.backend.rocksdb.memory.partitioned-index-filters", "true");
         configuration.setString("taskmanager.memory.managed.size", arguments[1] + "m");
         configuration.setString("execution.checkpointing.dir", "file://" + directory + "/checkpoints");
         configuration.setString("execution.checkpointing.incremental", "true");
