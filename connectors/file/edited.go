@@ -8,12 +8,15 @@ import (
 	"io"
 	"log/slog"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/gstorm/gstorm/connectors/codec"
 	"github.com/gstorm/gstorm/connectors/internal/logname"
+	"github.com/gstorm/gstorm/connectors/internal/prefixsum"
+	"github.com/gstorm/gstorm/internal/model/history"
 )
 
 // This file tells the edited version of a known file from a new file, whose lines would be counted again. An editor writes another file, so
@@ -408,4 +411,35 @@ func (f *followed) placeInEdited(e *entry, read followedPlace) (followedPlace, e
 	err = t.skipEdited(read.place, read.Fingerprint)
 	at.place, at.Fingerprint = t.reached(), t.content.fingerprint()
 	return at, errors.Join(err, t.close())
+}
+
+// findEdit returns the error for an upload that was edited or replaced, before a new file is begun. A repair with --since postpones new files
+// so that their late rows count, but one that the failed run had begun would be history.
+func (f *files) findEdit() error {
+	if f.isChecked {
+		return nil
+	}
+	f.isChecked = true
+	isNew := func(name string) bool { return f.begun[name].Offset == 0 }
+	if handlesEdits := f.keyed != nil || f.isTable || acceptsLoss(f.task); handlesEdits || !slices.ContainsFunc(f.names, isNew) {
+		return nil
+	}
+	for _, name := range f.all {
+		read := f.begun[name]
+		if wasWholeUpload := read.Size > 0 && read.Sum != nil && f.found[name] == nil; !wasWholeUpload {
+			continue
+		}
+		if info, err := os.Stat(name); err != nil || read.Sum.Stamp == prefixsum.StampOf(info) {
+			continue
+		}
+		t, err := newTail(name, f.uncounted)
+		if err != nil {
+			continue // reading the file reports it
+		}
+		err = t.returnTo(read, f.task, f.uncounted)
+		if _ = t.close(); errors.As(err, new(*history.ChangedError)) { // it was only read
+			return err
+		}
+	}
+	return nil
 }

@@ -54,6 +54,7 @@ type files struct {
 	keyed      *keyedlog.Check                  // nil: the rows have no key
 	hasChanges bool                             // see followed.hasChanges
 	openedAt   time.Time                        // see merge.Span.Found
+	isChecked  bool                             // findEdit is not needed, or is done
 	isPlanned  bool                             // keyed knows the files
 	doubts     decimalDoubts
 	inOrder    []string          // names, in the order in which they are read
@@ -235,6 +236,9 @@ func (f *files) enter() (err error) {
 		return f.missing
 	}
 	if err := f.noteStart(); err != nil {
+		return err
+	}
+	if err := f.findEdit(); err != nil {
 		return err
 	}
 	f.planKeyed()

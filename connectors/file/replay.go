@@ -322,6 +322,7 @@ func (r *replayed) Open(_ context.Context, task *gstorm.TaskContext) error {
 	r.order = merge.NewOrder(r.names, ranks, r.host, mostBegun, first)
 	r.paused, r.begun, r.read = map[string]*tail{}, map[string]place{}, map[string]json.RawMessage{}
 	r.task, r.limits, r.opener = task, r.limits.Counted(task), r.resume
+	r.isChecked = true
 	return nil
 }
 

@@ -16,8 +16,9 @@ type Section struct {
 	Entries, Most int
 	// Numbers is above each Entry.Number.
 	Numbers int
-	// Sample has the entries for whose stored keys IsSampled holds.
-	Sample []Sampled
+	// Sample has the entries whose SampleHash begins with SampleZeros zeros. These are SampleBits or more, so that its size has a limit.
+	Sample      []Sampled
+	SampleZeros int
 	// NewReader returns a reader. It is only valid during the call that has passed the section.
 	NewReader func() Reader
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io/fs"
+	"math/bits"
 	"slices"
 	"sync"
 
@@ -17,6 +18,8 @@ import (
 const (
 	// smallSection is the size up to which a section is loaded at once. That takes some milliseconds, and the run has its full speed from the start.
 	smallSection = 256 << 10
+	// mostSampled is about how many entries of a section's sample a start reads at most.
+	mostSampled = 8192
 	// cacheBytes is the size of the cache for the blocks of the sections.
 	cacheBytes = 16 << 20
 )
@@ -119,16 +122,20 @@ func (s *sharedTables) complete(section *spill.Section, id sectionID, first *ent
 
 	id.space = sampleSpace
 	samplePrefix, m := id.prefix(), mergeTables(s.tables)
+	withReplaced := s.sizeOf(samplePrefix).Values
+	halvings := bits.Len(uint(withReplaced / mostSampled))
+	section.SampleZeros = spill.SampleBits + halvings
 	err := m.each(samplePrefix, func(e *entry, _ int) bool {
-		hash, isInSample := bytes.CutPrefix(e.key, samplePrefix)
-		if isInSample && !e.isDelete && len(hash) == 8 {
+		hash, isOfSection := bytes.CutPrefix(e.key, samplePrefix)
+		isInSample := isOfSection && len(hash) == 8 && bits.LeadingZeros64(binary.BigEndian.Uint64(hash)) >= section.SampleZeros
+		if isInSample && !e.isDelete {
 			size, _ := binary.Uvarint(e.value) // it is only for statistics
 			section.Sample = append(section.Sample, spill.Sampled{Hash: binary.BigEndian.Uint64(hash), Size: int(size)})
 		}
 		return isInSample
 	})
-	if withReplaced := s.sizeOf(samplePrefix).Values; withReplaced > 0 { // as many others are replaced or deleted as in the sample
-		section.Entries = section.Most * len(section.Sample) / withReplaced
+	if withReplaced > 0 { // as many others are replaced or deleted as in the sample
+		section.Entries = min(section.Most, section.Most*(len(section.Sample)<<halvings)/withReplaced)
 	}
 	return cmp.Or(err, m.close())
 }

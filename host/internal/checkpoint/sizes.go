@@ -51,11 +51,11 @@ func (s *stateSize) apply(c *state.Change) {
 }
 
 // assume records the values that are read in place, of which only a sample is known.
-func (s *stateSize) assume(sample []spill.Sampled) {
-	for s.level < spill.SampleBits {
+func (s *stateSize) assume(section *spill.Section) {
+	for s.level < section.SampleZeros {
 		s.halve()
 	}
-	for _, value := range sample {
+	for _, value := range section.Sample {
 		if _, isKnown := s.large[value.Hash]; !isKnown && bits.LeadingZeros64(value.Hash) >= s.level {
 			s.smallBytes += value.Size - s.small[value.Hash]
 			s.small[value.Hash] = value.Size
@@ -110,7 +110,7 @@ func (c *statistics) measureSection(section *spill.Section) {
 	c.sizesMu.Lock()
 	defer c.sizesMu.Unlock()
 	if size := c.sizes[section.Component]; size != nil {
-		size.assume(section.Sample)
+		size.assume(section)
 	}
 }
 

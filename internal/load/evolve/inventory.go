@@ -155,7 +155,7 @@ func (inv *Inventory) AddSection(section *spill.Section) {
 	s := cmp.Or(inv.components[section.Component].sizes[cmp.Or(name, section.State)], &size{}) // a state may have the name of an outbox
 	s.values += uint64(section.Entries)
 	for _, sampled := range section.Sample {
-		s.bytes += uint64(sampled.Size) << spill.SampleBits
+		s.bytes += uint64(sampled.Size) << section.SampleZeros
 	}
 }
 
