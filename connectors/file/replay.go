@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"maps"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -93,7 +94,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return history.Extent{}, err
 		}
-		if e == nil {
+		if e == nil || r.isSetAside(p, e, current) {
 			extent.Missing, lost = append(extent.Missing, p.loss()), append(lost, p)
 			continue
 		}
@@ -146,6 +147,23 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	}
 	extent.Lost, extent.Expired = describe(gone, len(holes) > 0), describe(expired, false)
 	return extent, nil
+}
+
+// isSetAside reports whether an upload was found as a copy such as NAME.bak, while its name has a version that the spout has not read.
+func (r *replayed) isSetAside(p *pastFile, found *entry, current listing) bool {
+	if isMatchedOrRotated := current.byID[idOf(found.info)] != nil; isMatchedOrRotated || logname.IsLog(p.Name) {
+		return false
+	}
+	info, err := os.Stat(p.Name)
+	if err != nil || info.Size() == 0 {
+		return false
+	}
+	for _, other := range r.past { // a followed file that has got the name after a rotation
+		if other != p && other.Name == p.Name && other.Inode == idOf(info).inode {
+			return false
+		}
+	}
+	return true
 }
 
 // endOfGaps returns history.Extent.GoneUntil and GoneWritten for the files that are missing.

@@ -59,7 +59,8 @@ func (s *Store) LoadSections(o InPlace, f func(*state.Change) error) (number uin
 		_, form, _, _ := splitValue(first.value) // it was decoded
 		size := s.shared.sizeOf(d.prefix)
 		section := d.section.describe(size)
-		if size.Bytes <= s.smallSection || form != d.section.valueForm() || !o.Selects(section) {
+		isSearchable := form == d.section.valueForm() && s.shared.allList(d.section)
+		if size.Bytes <= s.smallSection || !isSearchable || !o.Selects(section) {
 			return false, nil
 		}
 		err := s.shared.complete(section, d.section, first)
@@ -94,6 +95,11 @@ func openShared(c *contents) (*sharedTables, error) {
 		s.tables = append(s.tables, t)
 	}
 	return s, nil
+}
+
+// allList reports whether each table that has a section also has it in its summary.
+func (s *sharedTables) allList(id sectionID) bool {
+	return !id.isOfKeeper() || !slices.ContainsFunc(s.tables, func(t *table) bool { return !t.summary.ListsKeepers })
 }
 
 // sizeOf returns the sums of a section's numbers.

@@ -49,6 +49,8 @@ type summary struct {
 	FilterAt int64         `json:"filter_at"` // where the sstable ends
 	Footer   uint32        `json:"footer"`    // the CRC-32C of its last footerSize bytes
 	Sections []sectionSize `json:"sections"`
+	// ListsKeepers says that Sections and the filter also cover those for which sectionID.isOfKeeper holds. Otherwise these can't be read in place.
+	ListsKeepers bool `json:"lists_keepers"`
 }
 
 // sectionSize has the numbers of a section in one table, or their sums.

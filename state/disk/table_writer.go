@@ -106,7 +106,7 @@ func (w *tableWriter) mayBeOldSpelling(key []byte) bool {
 
 // finish appends what follows the sstable.
 func (w *tableWriter) finish(p *part) (err error) {
-	s := summary{FilterAt: p.size, Sections: w.sections}
+	s := summary{FilterAt: p.size, Sections: w.sections, ListsKeepers: true}
 	if s.Footer, err = footerSum(p, p.size); err != nil {
 		return err
 	}

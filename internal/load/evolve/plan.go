@@ -147,11 +147,15 @@ func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (
 		pending = nil // a first run has nothing to edit
 	}
 	made, parts := decideWithOutdated(inv, p, pending, live)
-	for _, e := range edits {
-		if made.Err() != nil && !e.stamped && inv.hasApplied(e) { // the same command line after another change
-			if again, with := decideWithOutdated(inv, p, append(slices.Clone(pending), e), live); len(again.Refusals) < len(made.Refusals) {
-				made, parts, pending = again, with, append(pending, e)
-			}
+	for _, e := range edits { // the same command line after another change
+		mayHelp := made.Err() != nil || e.rebuilds() && made.editedSteps != nil
+		if e.stamped || !inv.hasApplied(e) || !mayHelp {
+			continue
+		}
+		again, with := decideWithOutdated(inv, p, append(slices.Clone(pending), e), live)
+		isEdited := func(code string) bool { return slices.Contains(made.editedSteps, code) } // also by a file that the code loads
+		if len(again.Refusals) < len(made.Refusals) || e.rebuilds() && slices.ContainsFunc(again.calls, isEdited) {
+			made, parts, pending = again, with, append(pending, e)
 		}
 	}
 	for _, e := range edits {

@@ -231,7 +231,12 @@ func (d *deciding) rebuilds(o *part) bool {
 }
 
 func (r *rebuilding) hasCarried(storedID string) bool {
-	return !r.live && cmp.Or(r.inv.components[storedID], &holdings{}).sizes[carriedState] != nil
+	return !r.live && r.inv.HasCarried(storedID)
+}
+
+// HasCarried reports whether the checkpoint has tuples that a component has not handled, by its stored id.
+func (inv *Inventory) HasCarried(id string) bool {
+	return cmp.Or(inv.components[id], &holdings{}).sizes[carriedState] != nil
 }
 
 // startsEmpty reports whether a component has state, and gets no stored one.

@@ -37,6 +37,31 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 	return others
 }
 
+// noteSameLookups names the outputs that can't be compared for lack of input, and join a table that also leads to some outputs that differ.
+func (v *verification) noteSameLookups(differing []*Output) {
+	for _, output := range v.report.Outputs {
+		if output.Tables != nil || !output.lacksInput {
+			continue
+		}
+		joined := v.joinedTables(output)
+		isShared := func(table string) bool { return slices.Contains(joined, table) }
+		if i := slices.IndexFunc(differing, func(o *Output) bool { return slices.ContainsFunc(v.joinedTables(o), isShared) }); i >= 0 {
+			output.Notes = append(output.Notes, fmt.Sprintf("it joins the same table as %s. If a row of that table was backdated or corrected, it is wrong too, and stays so after the repair: %s",
+				differing[i].Name, v.nextRepair(output)))
+		}
+	}
+}
+
+// joinedTables returns the spouts of the lookup tables before an output.
+func (v *verification) joinedTables(output *Output) (spouts []string) {
+	for i := range v.version.Components {
+		if id := v.version.Components[i].ID; v.leadsTo(id, output.id) {
+			spouts = append(spouts, v.version.LookupTables(id)...)
+		}
+	}
+	return spouts
+}
+
 // wouldLoseInput reports whether the rebuild of some outputs would lack more input if it included another one.
 func (v *verification) wouldLoseInput(added *Output, rebuilt []*Output) bool {
 	return added.skipsAllRows || v.losses(append(slices.Clip(rebuilt), added)) > v.losses(rebuilt)

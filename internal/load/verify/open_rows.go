@@ -32,7 +32,7 @@ func (v *verification) noteOpenWindows(output *Output) {
 		output.Skipped, output.hasStaleWindows = cmp.Or(output.Skipped, fmt.Sprintf(stale, "lack the input from before their step was added or reset", output.Name)), true
 	default:
 		note := "windows that are still open, and rows that wait for the watermark, are not compared"
-		if causes := v.causesOfStaleWindows(output.id); causes != nil {
+		if causes := v.causesOfStaleWindows(output); causes != nil {
 			note += ": if " + strings.Join(causes, " or ") + " since they opened, --rebuild " + output.Name + " computes them again"
 		}
 		output.Notes = append(output.Notes, note)
@@ -40,12 +40,11 @@ func (v *verification) noteOpenWindows(output *Output) {
 }
 
 // causesOfStaleWindows returns a clause for each change that would have left the open windows of an output wrong, and that no plan shows.
-func (v *verification) causesOfStaleWindows(id string) (causes []string) {
-	if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, id) }) {
+func (v *verification) causesOfStaleWindows(output *Output) (causes []string) {
+	if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, output.id) }) {
 		causes = append(causes, "your code has changed")
 	}
-	joinsTable := func(c plan.Component) bool { return v.leadsTo(c.ID, id) && len(v.version.LookupTables(c.ID)) > 0 }
-	if slices.ContainsFunc(v.version.Components, joinsTable) {
+	if v.joinedTables(output) != nil {
 		causes = append(causes, "a row of a joined table was backdated or corrected")
 	}
 	return causes

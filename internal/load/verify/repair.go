@@ -76,6 +76,7 @@ func (v *verification) planRepair() {
 		}
 	}
 	if rebuilt = v.withEarliestRange(rebuilt); rebuilt != nil {
+		v.noteSameLookups(rebuilt)
 		rebuilt = append(rebuilt, v.withSameCode(rebuilt)...)
 		v.rebuild(append(rebuilt, v.withEditedQuery(rebuilt)...))
 	}

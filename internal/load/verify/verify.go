@@ -188,14 +188,21 @@ func (v *verification) noteFailures(list *deadletters.List) {
 		failed[letters[i].Component]++
 	}
 	for _, output := range v.report.Outputs {
-		ofCode := 0
+		ofCode, stuck := 0, ""
 		for _, code := range v.plan.Calls() {
-			if v.leadsTo(code, output.id) {
-				ofCode += failed[code]
-				output.hasNewFailures = output.hasNewFailures || failed[code] > v.inventory.Letters(v.plan.FormerID(code))
+			if !v.leadsTo(code, output.id) {
+				continue
+			}
+			ofCode += failed[code]
+			if former := v.plan.FormerID(code); failed[code] > v.inventory.Letters(former) {
+				if output.hasNewFailures = true; v.inventory.HasCarried(former) {
+					stuck = code
+				}
 			}
 		}
 		switch {
+		case stuck != "" && output.Tables != nil:
+			output.Skipped = cmp.Or(output.Skipped, fmt.Sprintf("the results of %s on which your code fails. The job is stuck in %s: fix the code, and run the job", stats.Quantity(ofCode, "tuple"), stuck))
 		case ofCode > 0:
 			output.Notes = append(output.Notes, "the computed results lack "+stats.Quantity(ofCode, "tuple")+" on which your code has failed")
 		case len(letters) > 0 && !output.Differs() && output.Tables != nil:
