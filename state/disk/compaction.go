@@ -52,9 +52,10 @@ func (s *Store) compact(next uint64) {
 	isLarge := s.memory > 0 && f.olderBytes() >= s.large
 	fillsTable := s.memory > 0 && size >= max(s.sortedLog, int64(s.memory))
 	outgrowsBase := isLarge && f.base != nil && needsBase
+	isAskedForTable := s.isTableDue.Swap(false) && s.memory > 0 && len(f.tables) > 0
 	switch {
 	case size <= s.least: // the logs are empty, or the last attempt has failed
-	case fillsTable, outgrowsBase:
+	case fillsTable, outgrowsBase, isAskedForTable:
 		s.replaceByTable(s.start, fewestMerged)
 	case !isLarge && needsBase:
 		s.replaceLogs(s.start, 1, makeBase)
@@ -73,11 +74,23 @@ func (s *Store) sorts() bool {
 	return s.memory > 0 && isLarge && !s.keepsLog
 }
 
-// SortFor says whether a large state gets tables from now on, because a Snapshot will be read in place. Close then leaves the last commits in the
-// log, so that Last still knows the one before.
+// SortFor says whether a large state gets tables from now on, because another run or a Snapshot will read it in place. It includes KeepLog.
 func (s *Store) SortFor(snapshots bool) {
 	if s.memory, s.keepsLog = 0, true; snapshots {
 		s.memory = int(s.leastMemory) * 2
+	}
+}
+
+// KeepLog has SortLast leave the last commits in the log, until the next call of LoadSections. Last then still knows the commit before.
+func (s *Store) KeepLog() { s.keepsLog = true }
+
+// SortSoon has the next commit begin a table of the logs, if the store makes tables and has some. Any goroutine may call it.
+func (s *Store) SortSoon() { s.isTableDue.Store(true) }
+
+// SortLast waits until the next base or table is complete. A store that makes tables then sorts its last commits, so that the next start reads no log.
+func (s *Store) SortLast() {
+	if s.finish(true); s.hasCommitted && s.sorts() && s.fault == nil {
+		s.sortLogs()
 	}
 }
 

@@ -199,10 +199,18 @@ func (e *missingError) Error() string {
 	return fmt.Sprintf("it continues after checkpoint %d, but the file with that is missing or truncated", e.number)
 }
 
-// index reads the logs. It finds the last commit. A commit that a crash has cut is not counted.
-func (c *contents) index() error {
+// checkFirstTable returns an error if the tables do not begin with the first commit.
+func (c *contents) checkFirstTable() error {
 	if len(c.tables) > 0 && c.tables[0].from > 0 {
 		return c.tables[0].damaged(&missingError{c.tables[0].from})
+	}
+	return nil
+}
+
+// index reads the logs. It finds the last commit. A commit that a crash has cut is not counted.
+func (c *contents) index() error {
+	if err := c.checkFirstTable(); err != nil {
+		return err
 	}
 	c.number = c.olderNumber()
 	c.before = c.number

@@ -123,11 +123,22 @@ const mostRecord = 1 << 32
 
 // Receive replaces what a folder has by a copy, and returns the number of its commit. No process may use the folder.
 func Receive(dir string, from io.Reader) (number uint64, err error) {
-	partial := dir + newSuffix
-	if err := os.RemoveAll(partial); err != nil {
+	if err := replaceDirectory(dir, func(partial string) (err error) {
+		number, err = receive(partial, from)
+		return err
+	}); err != nil {
 		return 0, err
 	}
-	number, err = receive(partial, from)
+	return number, nil
+}
+
+// replaceDirectory replaces a directory by the one that create makes at a path. If create fails, the directory stays as it is.
+func replaceDirectory(dir string, create func(partial string) error) error {
+	partial := dir + newSuffix
+	if err := os.RemoveAll(partial); err != nil {
+		return err
+	}
+	err := create(partial)
 	if err == nil {
 		err = os.RemoveAll(dir)
 	}
@@ -135,9 +146,9 @@ func Receive(dir string, from io.Reader) (number uint64, err error) {
 		err = publish(partial, dir)
 	}
 	if err != nil {
-		return 0, errors.Join(err, os.RemoveAll(partial))
+		return errors.Join(err, os.RemoveAll(partial))
 	}
-	return number, nil
+	return nil
 }
 
 // Remove removes a folder, and what an interrupted Receive has left beside it.
@@ -176,8 +187,8 @@ func read(dir string, b *buffer, f func(*contents) error) (err error) {
 	}
 	defer func() { err = errors.Join(err, d.close()) }()
 	files, err := openIndexed(d, b)
-	for tries := 0; (errors.Is(err, fs.ErrNotExist) || errors.As(err, new(*missingError))) && tries < 10; tries++ {
-		files, err = openIndexed(d, b) // a new base has just replaced the files
+	for tries := 0; isReplaced(err) && tries < mostReopens; tries++ {
+		files, err = openIndexed(d, b)
 	}
 	if err != nil {
 		return err

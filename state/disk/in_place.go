@@ -39,7 +39,7 @@ type InPlace struct {
 func (s *Store) LoadSections(o InPlace, f func(*state.Change) error) (number uint64, err error) {
 	s.finish(true)
 	s.shared.close()
-	s.shared, s.memory = nil, int(max(o.Memory, s.leastMemory))
+	s.shared, s.memory, s.keepsLog = nil, int(max(o.Memory, s.leastMemory)), false
 	if len(s.files.tables) > 0 && s.files.end == 0 {
 		s.sortLogs() // there are some after a crash
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"sync/atomic"
 
 	"github.com/gstorm/gstorm/internal/sys/durable"
 	"github.com/gstorm/gstorm/state"
@@ -25,7 +26,8 @@ type Store struct {
 
 	memory       int           // for sorting; 0: the store makes no tables
 	shared       *sharedTables // of the last LoadSections; nil: it has left nothing in the files
-	keepsLog     bool          // see SortFor
+	keepsLog     bool          // see KeepLog
+	isTableDue   atomic.Bool   // see SortSoon
 	hasCommitted bool
 }
 
@@ -252,13 +254,10 @@ func (s *Store) Fault() error {
 // Last returns the numbers of the last commit and of the one before. If that is not known, because it is part of a base or table, both are the same.
 func (s *Store) Last() (number, before uint64) { return s.files.number, s.files.before }
 
-// Close waits until the next base or table is complete, and releases the folder. A store that makes tables first sorts its last commits, so that
-// the next start reads no log. Close returns an error if the last such file could not be made. Nothing is lost then, but the log will go on growing.
+// Close is SortLast, and releases the folder. It returns an error if the last base or table could not be made. Nothing is lost then, but the log will go on growing.
 func (s *Store) Close() error {
 	s.shared.close()
-	if s.finish(true); s.hasCommitted && s.sorts() && s.fault == nil {
-		s.sortLogs()
-	}
+	s.SortLast()
 	err := s.fault
 	if err != nil {
 		err = fmt.Errorf("the log of the state could not be made smaller: %w", err)

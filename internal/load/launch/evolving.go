@@ -57,7 +57,8 @@ func newEvolving(commits host.Commits, p *plan.Plan, letters *deadletters.List, 
 		e.own, e.leads = selection.Of(p, o.Share.Tasks), slices.Contains(o.Share.Tasks, 1)
 	}
 	_, isSectioned := commits.(Sectioned)
-	if !isSectioned || !ReadsInPlace(p) || o.Spill == nil {
+	hasAllTasks := o.Share == nil || len(o.Share.Tasks) == len(p.Tasks)
+	if !isSectioned || !hasAllTasks || !ReadsInPlace(p) || o.Spill == nil {
 		return e
 	}
 	if spills := budget.OfWorker(p.Config, o.SpillDir, o.Spill); spills != nil { // what is read in place must be able to spill

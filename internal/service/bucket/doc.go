@@ -3,6 +3,7 @@
 //
 //	PREFIX/head                          JSON: the owner, the objects of the last checkpoint, and the latest changes
 //	PREFIX/checkpoints/EPOCH-N-TAG.base  all values as of a checkpoint (disk.Copy)
+//	PREFIX/checkpoints/EPOCH-N-TAG.table a table of the directory; its tables replace the base, and head then has format 2
 //	PREFIX/checkpoints/EPOCH-N-TAG.log   the records of later checkpoints
 //	PREFIX/checkpoints/EPOCH-N-TAG.file  another file of the directory, such as the dead letters
 //	PREFIX/checkpoints/used              shows that head has existed, if no other object does

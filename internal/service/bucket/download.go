@@ -73,6 +73,7 @@ func Download(ctx context.Context, objects Objects, dir string) error {
 type follower struct {
 	objects  Objects
 	dir      string
+	cache    Cache
 	store    *disk.Store // of dir; nil: it is not open
 	epoch    uint64      // of the last head
 	verified time.Time   // when dir was last downloaded or read as a whole
@@ -115,11 +116,11 @@ func (f *follower) follow(ctx context.Context, h *head) error {
 	return f.extend(ctx, h)
 }
 
-// reopen opens the directory and reads all of it.
+// reopen opens the directory and verifies all of it.
 func (f *follower) reopen(topology string) (err error) {
 	f.store, err = disk.Open(f.dir, topology)
 	if err == nil {
-		_, err = f.store.Load(func(*state.Change) error { return nil })
+		_, err = disk.Verify(f.dir)
 	}
 	if err != nil && !errors.As(err, new(*disk.InUseError)) {
 		return copyError{err}
@@ -138,8 +139,8 @@ func (f *follower) extend(ctx context.Context, h *head) (err error) {
 		}
 	}
 	if f.store != nil {
-		// A base has replaced the records that the directory lacks, or the bucket has another history now.
-		if last, _ := f.store.Last(); h.Base != nil && last < h.Base.Number || last > h.Number || h.Epoch < f.epoch {
+		// A base or table has replaced the records that the directory lacks, or the bucket has another history now.
+		if last, _ := f.store.Last(); last < h.compactedUpTo() || last > h.Number || h.Epoch < f.epoch {
 			if err := f.clear(); err != nil {
 				return err
 			}
@@ -148,15 +149,10 @@ func (f *follower) extend(ctx context.Context, h *head) (err error) {
 	if f.epoch = h.Epoch; h.Number == 0 {
 		return nil
 	}
-	if f.store == nil && h.Base != nil {
-		if err := read(ctx, f.objects, *h.Base, func(from io.Reader) error {
-			_, err := disk.Receive(f.dir, from)
-			return err
-		}); err != nil {
+	if f.store == nil {
+		if err := f.receiveCompacted(ctx, h); err != nil {
 			return errors.Join(err, f.clear())
 		}
-	}
-	if f.store == nil {
 		f.store, err = disk.Open(f.dir, h.Topology)
 		if errors.As(err, new(*disk.DamagedError)) { // it has lost all its logs
 			return copyError{err}
@@ -164,7 +160,22 @@ func (f *follower) extend(ctx context.Context, h *head) (err error) {
 			return err
 		}
 	}
+	f.store.SortFor(len(h.Tables) > 0) // the run that takes over reads them in place
 	return replay(ctx, f.objects, h, f.store)
+}
+
+// receiveCompacted replaces the directory by the base or the tables of a head, if it has any.
+func (f *follower) receiveCompacted(ctx context.Context, h *head) error {
+	switch {
+	case len(h.Tables) > 0:
+		return f.receiveTables(ctx, h)
+	case h.Base == nil:
+		return nil
+	}
+	return read(ctx, f.objects, *h.Base, func(from io.Reader) error {
+		_, err := disk.Receive(f.dir, from)
+		return err
+	})
 }
 
 // complete is follow, and also downloads the other files.
@@ -314,7 +325,7 @@ func read(ctx context.Context, objects Objects, o object, f func(io.Reader) erro
 	if err != nil {
 		return err
 	}
-	got := object{Key: o.Key, Number: o.Number}
+	got := object{Key: o.Key, After: o.After, Number: o.Number}
 	err = f(io.TeeReader(content, &got))
 	_, broken := io.Copy(&got, content) // f may stop at the damage, and only the checksum tells that from a local failure
 	closed := content.Close()

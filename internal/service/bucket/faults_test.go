@@ -40,20 +40,22 @@ var faultyHistories = flag.Int("faulty-histories", 25, "number of random histori
 // The seed decides the faults, but not the order of concurrent requests. To repeat a failure, use -count.
 func TestAFaultyBucket(t *testing.T) {
 	cases.Heavy(t)
-	var loaded, refused int
+	var loaded, sorted, refused int
 	for seed := range seed.Range(cases.Of(*faultyHistories)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := &world{T: t, store: newSimulated(t), random: rand.New(rand.NewPCG(uint64(seed), 0)), made: map[string]*snapshot{}}
+				w.sorts, w.cache = seed%2 == 0, OpenCache(t.TempDir(), "s3://bin/p")
 				w.play()
+				sorted += w.sorted
 				loaded += w.loaded
 				refused += w.refused
 			})
 		})
 	}
-	t.Logf("%d runs have read a checkpoint, and %d have refused", loaded, refused)
-	if loaded == 0 {
-		t.Error("the histories have no checkpoints")
+	t.Logf("%d runs have read a checkpoint, %d of them from tables, and %d have refused", loaded, sorted, refused)
+	if sorted == 0 || sorted == loaded {
+		t.Error("the histories lack checkpoints with tables, or without")
 	}
 }
 
@@ -77,7 +79,10 @@ type world struct {
 	store           *simulated
 	runs            sync.WaitGroup
 	damaged         string // the key of the object; "": none
+	sorts           bool   // the directories get tables
+	cache           Cache
 	loaded, refused int
+	sorted          int // of loaded
 
 	mu      sync.Mutex // guards all below
 	random  *rand.Rand
@@ -170,7 +175,7 @@ func (w *world) acquire(dir string) *process {
 			}
 			return w.fault()
 		})
-		m, err := Acquire(w.Context(), objects, Options{Topology: "job", Host: "host", Dir: dir, Files: []string{"letters"}, Logger: slog.New(slog.DiscardHandler)})
+		m, err := Acquire(w.Context(), objects, Options{Topology: "job", Host: "host", Dir: dir, Files: []string{"letters"}, Cache: w.cache, Logger: slog.New(slog.DiscardHandler)})
 		switch {
 		case err == nil:
 			return w.check(p, m, before)
@@ -219,7 +224,9 @@ func (w *world) check(p *process, m *Mirror, before *snapshot) *process {
 	case uint64(len(letters)) < number:
 		w.Errorf("checkpoint %d has only %d dead letters", number, len(letters))
 	case s != nil:
-		w.loaded++
+		if w.loaded++; len(m.owner.known.Load().Tables) > 0 {
+			w.sorted++
+		}
 		w.decide(s)
 	}
 	return p
@@ -253,7 +260,9 @@ func (w *world) work(p *process, steps int) {
 		}
 		w.decide(next)
 		p.state = next
-		if err := p.store.Commit(next.number, changes); err != nil {
+		if w.sorts && w.intN(4) == 0 {
+			p.commitSorted(next.number, changes)
+		} else if err := p.store.Commit(next.number, changes); err != nil {
 			w.Error(err)
 		}
 		if w.intN(30) == 0 {

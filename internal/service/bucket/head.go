@@ -21,8 +21,10 @@ const (
 	usedKey = dataDir + "used"
 	// sumField begins the last field of head, the checksum of all bytes before it. Earlier versions ignore it, and write heads without it.
 	sumField = `,"head_crc32c":`
-	// format is that of head and of the records. Bases have the formats of package disk.
-	format = 1
+	// format is the highest one of head and of the records. Bases and tables have the formats of package disk.
+	format = 2
+	// unsortedFormat is that of a head without tables, which earlier versions read too.
+	unsortedFormat = 1
 )
 
 // head is the content of the object head. A value is not changed once it is written.
@@ -48,8 +50,9 @@ type head struct {
 
 	Number uint64            `json:"checkpoint"` // the last one; 0: there is none
 	Base   *object           `json:"base,omitempty"`
-	Logs   []object          `json:"logs,omitempty"` // in order; the first may begin with records that the base has too
-	Tail   []byte            `json:"tail,omitempty"` // the records after those of the logs
+	Tables []object          `json:"tables,omitempty"` // in order; there is no base then
+	Logs   []object          `json:"logs,omitempty"`   // in order; the first may begin with records that the base or the tables have too
+	Tail   []byte            `json:"tail,omitempty"`   // the records after those of the logs
 	Sum    uint32            `json:"tail_crc32c"`
 	Files  map[string]object `json:"files,omitempty"` // by name
 }
@@ -57,6 +60,7 @@ type head struct {
 // object is an object that head refers to.
 type object struct {
 	Key    string `json:"key"`
+	After  uint64 `json:"after,omitempty"`      // the checkpoint that a table follows
 	Number uint64 `json:"checkpoint,omitempty"` // the last one that it has
 	Size   int64  `json:"size"`
 	Sum    uint32 `json:"crc32c"`
@@ -66,11 +70,28 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // named returns the objects that h refers to.
 func (h *head) named() []object {
-	all := slices.Concat(h.Logs, slices.Collect(maps.Values(h.Files)))
+	return slices.Concat(h.Logs, slices.Collect(maps.Values(h.Files)), h.compacted())
+}
+
+// compacted returns the base or the tables.
+func (h *head) compacted() []object {
 	if h.Base != nil {
-		all = append(all, *h.Base)
+		return []object{*h.Base}
 	}
-	return all
+	return h.Tables
+}
+
+// compactedUpTo returns the last checkpoint in the base or the tables; 0: there are none.
+func (h *head) compactedUpTo() uint64 {
+	if all := h.compacted(); len(all) > 0 {
+		return all[len(all)-1].Number
+	}
+	return 0
+}
+
+// dropLogsUpTo removes the logs that have no checkpoint after a number.
+func (h *head) dropLogsUpTo(number uint64) {
+	h.Logs = slices.DeleteFunc(slices.Clone(h.Logs), func(log object) bool { return log.Number <= number })
 }
 
 // keys returns the keys of the objects that h refers to.
@@ -81,10 +102,10 @@ func (h *head) keys() (keys []string) {
 	return keys
 }
 
-// sizes returns the bytes of the base, and those of all records.
+// sizes returns the bytes of the base or the tables, and those of all records.
 func (h *head) sizes() (base, records int64) {
-	if h.Base != nil {
-		base = h.Base.Size
+	for _, o := range h.compacted() {
+		base += o.Size
 	}
 	for _, log := range h.Logs {
 		records += log.Size
@@ -133,8 +154,11 @@ func withSum(fields []byte) []byte {
 	return fmt.Appendf(slices.Clip(fields), "%s%d}", sumField, crc32.Checksum(fields, castagnoli))
 }
 
-// writeHead sets the checksum of a head and writes it, if the object has an ETag. It returns the new one.
+// writeHead sets the format and the checksum of a head and writes it, if the object has an ETag. It returns the new one.
 func writeHead(ctx context.Context, objects Objects, h *head, etag string) (string, error) {
+	if h.Format = unsortedFormat; len(h.Tables) > 0 {
+		h.Format = format
+	}
 	h.Sum = crc32.Checksum(h.Tail, castagnoli)
 	text, err := json.Marshal(h)
 	if err != nil {

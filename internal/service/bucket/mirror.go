@@ -27,6 +27,8 @@ const (
 	// smallLogs is the size up to which records are not replaced by a base, and mostLogs the number of logs from which on they are.
 	smallLogs = 4 << 20
 	mostLogs  = 1000
+	// sortedLogs is smallLogs for a directory with tables, which is asked for another one. Up to unsortedLogs, a base waits for that.
+	sortedLogs, unsortedLogs = 16 << 20, 256 << 20
 	// listedLog is about how many bytes of head name a log.
 	listedLog = 80
 	// retryBeat is how long after a failed heartbeat the next one is written.
@@ -37,13 +39,14 @@ const (
 	slowCommit = 5 * time.Second
 )
 
-// Options configure a Mirror. All fields but Handover are required.
+// Options configure a Mirror. All fields but Handover and Cache are required.
 type Options struct {
 	Topology string
 	Host     string // the name of the machine or container
 	Handover Handover
 	Dir      string   // for the checkpoints: an empty directory, or that of the run's last Mirror
 	Files    []string // the names of other files in it that are mirrored. They are never deleted
+	Cache    Cache
 	Logger   *slog.Logger
 }
 
@@ -66,6 +69,9 @@ type Mirror struct {
 
 	copyTo func(to io.Writer) (uint64, error) // writes a base, and returns its number; nil: from Options.Dir
 
+	taken         atomic.Pointer[disk.Store] // the last result of TakeStore; nil: there is none
+	storingTables turn                       // held by storeTables
+
 	mu       turn                   // held from the upload of files until head has them
 	mirrored map[string]fs.FileInfo // what head has of each file
 }
@@ -73,7 +79,7 @@ type Mirror struct {
 // Acquire makes this run the owner of the state, and downloads its last checkpoint. It waits until a former owner has ended, is silent or has handed over.
 // The caller calls Close.
 func Acquire(ctx context.Context, objects Objects, o Options) (*Mirror, error) {
-	c := &candidate{Options: o, objects: objects, id: fmt.Sprintf("%s/%d/%.10s", o.Host, os.Getpid(), rand.Text()), copy: &follower{objects: objects, dir: o.Dir}}
+	c := &candidate{Options: o, objects: objects, id: fmt.Sprintf("%s/%d/%.10s", o.Host, os.Getpid(), rand.Text()), copy: &follower{objects: objects, dir: o.Dir, cache: o.Cache}}
 	own, err := c.acquire(ctx)
 	if err != nil {
 		return nil, errors.Join(err, c.copy.close())
@@ -103,7 +109,7 @@ func Acquire(ctx context.Context, objects Objects, o Options) (*Mirror, error) {
 
 // newMirror returns the mirror of a run that has just become the owner. It starts no goroutine.
 func newMirror(ctx context.Context, o Options, own *owner) *Mirror {
-	m := &Mirror{options: o, owner: own, mu: make(turn, 1), due: make(chan struct{}, 1), idle: make(chan struct{}, 1)}
+	m := &Mirror{options: o, owner: own, mu: make(turn, 1), storingTables: make(turn, 1), due: make(chan struct{}, 1), idle: make(chan struct{}, 1)}
 	m.ctx, m.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	own.wrote = func() { m.written.Store(time.Now().UnixNano()) }
 	own.wrote()
@@ -126,10 +132,11 @@ func signal(c chan<- struct{}) {
 
 // TakeStore returns the open store of the directory, which the caller then closes. Opening it again would read all of it.
 func (m *Mirror) TakeStore() (store *disk.Store, err error) {
-	if store, m.store = m.store, nil; store != nil {
-		return store, nil
+	if store, m.store = m.store, nil; store == nil {
+		store, err = disk.Open(m.options.Dir, m.options.Topology)
 	}
-	return disk.Open(m.options.Dir, m.options.Topology)
+	m.taken.Store(store)
+	return store, err
 }
 
 // Begin is called once, when the directory is open, with the number of its last checkpoint. If the directory was filled from a savepoint, that
@@ -163,9 +170,15 @@ func (m *Mirror) Commit(number uint64, changes iter.Seq[[]byte]) error {
 // Fenced reports whether another run is known to own the state. Any goroutine may call it.
 func (m *Mirror) Fenced() bool { return m.owner.fenced.Load() != nil }
 
-// Close uploads again what the bucket has lost, stores the files, and lets the next run start at once.
+// Close uploads again what the bucket has lost, stores the files, and lets the next run start at once. Unless a successor waits, it first stores the
+// tables of the directory, or short runs would never get to that.
 func (m *Mirror) Close() error {
 	listing, err := m.lastAudit()
+	if isReachable := listing != nil; isReachable && m.owner.known.Load().Successor == nil {
+		if err := m.storeTables(); err != nil && !m.Fenced() {
+			m.warnOfCompaction(err)
+		}
+	}
 	return errors.Join(err, m.leave(listing))
 }
 
@@ -273,13 +286,17 @@ func (m *Mirror) settle() {
 	}
 }
 
-// compact replaces the records by a base when they have outgrown it, and deletes the objects that are no longer needed.
+func (m *Mirror) warnOfCompaction(err error) {
+	m.options.Logger.Warn("the state in the bucket can't be compacted; nothing is lost", slog.Any("error", err))
+}
+
+// compact replaces the records by tables or a base, and deletes the objects that are no longer needed.
 func (m *Mirror) compact() {
 	var err error
 	var next time.Time
 	for {
 		if err != nil && m.ctx.Err() == nil && !m.Fenced() && time.Now().After(next) {
-			m.options.Logger.Warn("the state in the bucket can't be compacted; nothing is lost", slog.Any("error", err))
+			m.warnOfCompaction(err)
 			next = time.Now().Add(retryBase)
 		}
 		select {
@@ -287,15 +304,33 @@ func (m *Mirror) compact() {
 			return
 		case <-m.due:
 		}
-		h := m.owner.known.Load()
-		base, records := h.sizes()
-		overhead := max(records, listedLog*m.owner.listed.Load()) // a base also saves each write of head the list of logs
-		if (overhead > max(base, smallLogs) || len(h.Logs) >= mostLogs) && time.Now().After(next) && m.hasLogs(h) {
-			err = cmp.Or(m.rebase(), m.owner.collect(m.ctx))
+		if time.Now().After(next) {
+			err = cmp.Or(m.replaceRecords(), m.owner.collect(m.ctx))
 		} else {
 			err = m.owner.collect(m.ctx)
 		}
 	}
+}
+
+// replaceRecords uploads the new tables of the directory, or a base when the records have outgrown what precedes them.
+func (m *Mirror) replaceRecords() error {
+	h, sorted := m.owner.known.Load(), m.sortedUpTo()
+	if sorted > h.compactedUpTo() && !m.OnTrial() {
+		return m.storeTables()
+	}
+	base, records := h.sizes()
+	listed := listedLog * m.owner.listed.Load() // a base or table also saves each write of head the list of logs
+	limit := max(base, smallLogs)
+	if store := m.taken.Load(); store != nil && sorted > 0 {
+		if records > max(base, sortedLogs) || listed > smallLogs || len(h.Logs) >= mostLogs/2 {
+			store.SortSoon()
+		}
+		limit = max(2*base, unsortedLogs)
+	}
+	if hasOutgrown := max(records, listed) > limit || len(h.Logs) >= mostLogs; hasOutgrown && m.hasLogs(h) {
+		return m.rebase()
+	}
+	return nil
 }
 
 // hasLogs reports whether the directory has a checkpoint that is at least as late as the first log, which a base would then replace.

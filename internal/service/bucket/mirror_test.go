@@ -262,7 +262,7 @@ func TestBadStoresAreLeftAsTheyAre(t *testing.T) {
 		"head is damaged, or": func(m *memory) {
 			m.objects[headKey] = []byte(strings.Replace(string(m.objects[headKey]), `"epoch":1`, `"epoch":0`, 1))
 		},
-		"a newer gstorm": func(m *memory) { m.objects[headKey] = []byte(`{"gstorm_bucket":2,"logs":7}`) },
+		"a newer gstorm": func(m *memory) { m.objects[headKey] = []byte(`{"gstorm_bucket":3,"logs":7}`) },
 		".log: there is no such object, and the last checkpoint needs it: restore the object, or": func(m *memory) { delete(m.objects, logOf(m)) },
 		".log: it is damaged: it has another size or checksum: restore the object, or":            func(m *memory) { m.objects[logOf(m)][99]++ },
 	} {

@@ -72,7 +72,7 @@ type owner struct {
 // claim makes a run the owner if head is still the one with an ETag, or does not exist for Absent. The error is ErrCondition otherwise.
 func claim(ctx context.Context, objects Objects, id string, seen *head, etag string) (*owner, error) {
 	next := *seen
-	next.Format, next.Owner, next.Epoch = format, id, seen.Epoch+1
+	next.Owner, next.Epoch = id, seen.Epoch+1
 	next.Successor, next.Writes = nil, 0
 	o := &owner{objects: objects, id: id, mostTail: 128 << 10, mergeAtOnce: mergeAtOnce, mu: make(turn, 1), etag: etag, asked: make(chan Successor, 1)}
 	o.tag = fmt.Sprintf("-%.5s", rand.Text())
@@ -195,18 +195,18 @@ func (h *head) setFiles(files map[string]object) {
 	}
 }
 
-// rebase replaces the logs that a new base contains. The base of a state without checkpoints is its first one.
+// rebase replaces the objects that a new base contains. The base of a state without checkpoints is its first one.
 func (o *owner) rebase(ctx context.Context, base object, files map[string]object) error {
 	if base.Number > o.known.Load().Number { // a compaction adds no checkpoint, and nobody waits for it
 		o.uploading.Store(false)
 	}
 	o.listed.Store(0)
 	return o.update(ctx, func(h *head) {
-		if h.setFiles(files); h.Base != nil && h.Base.Number > base.Number {
-			return // a later base has overtaken this one
+		if h.setFiles(files); h.compactedUpTo() > base.Number {
+			return // a later base or table has overtaken this one
 		}
-		h.Base, h.Number = &base, max(h.Number, base.Number)
-		h.Logs = slices.DeleteFunc(slices.Clone(h.Logs), func(log object) bool { return log.Number <= base.Number })
+		h.Base, h.Tables, h.Number = &base, nil, max(h.Number, base.Number)
+		h.dropLogsUpTo(base.Number)
 	})
 }
 

@@ -16,14 +16,17 @@ import (
 	"github.com/gstorm/gstorm/internal/load/savepoint"
 	"github.com/gstorm/gstorm/internal/service/bucket"
 	"github.com/gstorm/gstorm/internal/service/deadletters"
+	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/sys/memlimit"
 	"github.com/gstorm/gstorm/state"
+	"github.com/gstorm/gstorm/state/disk"
 )
 
 // remote is the state of a run in a bucket. Options.State is then a temporary directory that the bucket mirrors.
 type remote struct {
 	url       string
 	objects   bucket.Objects
+	cache     bucket.Cache
 	temporary string
 	lock      *os.File       // of temporary
 	mirror    *bucket.Mirror // nil: the state is not acquired yet
@@ -52,7 +55,7 @@ func (r *runner) useBucket() error {
 	if err != nil {
 		return errors.Join(err, os.Remove(temporary))
 	}
-	r.remote = &remote{url: r.options.State, objects: objects, temporary: temporary, lock: lock}
+	r.remote = &remote{url: r.options.State, objects: objects, cache: bucket.OpenCache(os.TempDir(), objects.URL("")), temporary: temporary, lock: lock}
 	r.options.State = filepath.Join(temporary, "state")
 	r.options.inBucket = true
 	return nil
@@ -113,7 +116,8 @@ func (r *runner) acquireBucket(ctx context.Context, l *launch.Loaded) (err error
 		cancel()
 	})
 	r.remote.mirror, err = bucket.Acquire(ctx, r.remote.objects, bucket.Options{
-		Host: r.options.instance(), Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{deadletters.BucketFile, queriesFile, tasksFile, savepoint.OriginFile}, Logger: r.log,
+		Host: r.options.instance(), Handover: r.handover(ctx, l), Topology: l.Topology.Name, Dir: r.options.State, Files: []string{deadletters.BucketFile, queriesFile, tasksFile, savepoint.OriginFile},
+		Cache: r.remote.cache, Logger: r.log,
 	})
 	cancel()
 	watching.Wait()
@@ -139,12 +143,24 @@ func (r *runner) releaseBucket(failure error) {
 	if r.remote.mirror = nil; failure != nil {
 		mirror.Fail(r.shown(failure.Error()))
 	}
+	r.sortForBucket(mirror)
 	if err := mirror.Close(); err != nil {
 		r.log.Warn("the state can't be released, so the next run waits some seconds for it", "error", err)
 	}
 	if r.sharing != nil {
 		r.sharing.Resign()
 	}
+}
+
+// sortForBucket makes a table of the last checkpoints for the next run, unless that is waiting or has the state already.
+func (r *runner) sortForBucket(mirror *bucket.Mirror) {
+	if r.state == nil {
+		return
+	}
+	if isAwaited := r.remote.asked || mirror.OnTrial() || mirror.Fenced(); !isAwaited {
+		r.state.SortLast()
+	}
+	r.state.KeepLog()
 }
 
 func (r *runner) leaveBucket() {
@@ -182,6 +198,11 @@ func (m *mirrored) Commit(number uint64, changes []state.Change) error {
 		return err
 	}
 	return m.followed.Commit(number, changes)
+}
+
+// LoadSections implements launch.Sectioned.
+func (m *mirrored) LoadSections(selects spill.Selector, memory int64, each func(*state.Change) error, section func(*spill.Section)) (uint64, error) {
+	return m.loadSections(disk.InPlace{Selects: selects, Memory: memory, Section: section}, each)
 }
 
 // Pending implements host.CommitsPending, so that an idle run ends too when it is fenced.

@@ -91,8 +91,7 @@ func (d *inDirectory) LoadSections(selects spill.Selector, memory int64, each fu
 		s.NewReader = func() spill.Reader { return advisingReader{newReader(), d.dir} }
 		section(s)
 	}
-	number, err := d.Store.LoadSections(disk.InPlace{Selects: selects, Memory: memory, Section: withAdvice}, each)
-	d.noteLoaded(number)
+	number, err := d.loadSections(disk.InPlace{Selects: selects, Memory: memory, Section: withAdvice}, each)
 	return number, withWaysOn(err, d.dir)
 }
 

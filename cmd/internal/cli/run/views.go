@@ -46,6 +46,13 @@ func (f *followed) Load(each func(*state.Change) error) (uint64, error) {
 	return number, err
 }
 
+// loadSections is Load for disk.Store.LoadSections.
+func (f *followed) loadSections(o disk.InPlace, each func(*state.Change) error) (uint64, error) {
+	number, err := f.LoadSections(o, each)
+	f.noteLoaded(number)
+	return number, err
+}
+
 // noteLoaded tells the views from which commit the run begins.
 func (f *followed) noteLoaded(number uint64) {
 	f.views.mu.Lock()
