@@ -116,6 +116,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	for _, p := range lost {
 		if i := slices.IndexFunc(others, func(e *entry) bool { return p.mayBeEditedTo(e, r.limits) }); i >= 0 {
 			others, extent.IsEdited, extent.Latest = slices.Delete(others, i, i+1), true, max(extent.Latest, p.Latest)
+			p.noteEditIn(&extent)
 		} else {
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
 		}
@@ -147,6 +148,14 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	}
 	extent.Lost, extent.Expired = describe(gone, len(holes) > 0), describe(expired, false)
 	return extent, nil
+}
+
+// noteEditIn makes a file that was edited the extent's earliest one, if it is.
+func (p *pastFile) noteEditIn(extent *history.Extent) {
+	until := cmp.Or(p.Latest, time.Unix(0, p.written()).UnixMilli())
+	if until > 0 && (extent.Edited == "" || until < extent.EditedUntil) {
+		extent.Edited, extent.EditedUntil = p.Name, until
+	}
 }
 
 // isSetAside reports whether an upload was found as a copy such as NAME.bak, while its name has a version that the spout has not read.

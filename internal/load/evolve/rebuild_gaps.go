@@ -29,6 +29,9 @@ type gaps struct {
 
 	reach time.Duration // that the times above include; see extendFor
 
+	edited      string // history.Extent.Edited of a spout that is reset
+	editedUntil int64
+
 	hole        string // history.Extent.Hole
 	holeRepair  string // plan.Plan.RepairFlags of its spout
 	hasExpired  bool   // the oldest input of a source is gone
@@ -45,6 +48,33 @@ func (g *gaps) noteEarlierReset(spout *part) {
 func (g *gaps) noteLost(spout, clause string, lost *history.LostFiles) {
 	g.spouts, g.clauses = append(g.spouts, spout), append(g.clauses, clause)
 	g.until, g.written, g.isUndated = max(g.until, lost.Until), max(g.written, lost.Written), g.isUndated || !lost.IsDated
+}
+
+// noteEdit notes the corrected file of a spout that is reset, unless another one is earlier.
+func (g *gaps) noteEdit(extent history.Extent) {
+	if extent.Edited != "" && (g.edited == "" || extent.EditedUntil < g.editedUntil) {
+		g.edited, g.editedUntil = extent.Edited, extent.EditedUntil
+	}
+}
+
+// doubtSkippedEdit asks for consent if the range of an output begins after the rows of a corrected file. The reset would forget that they were edited.
+func (p *Plan) doubtSkippedEdit(missing gaps) {
+	var skipping []string
+	for _, exit := range p.rebuild.Exits {
+		if r := exit.Range; missing.edited != "" && p.since != "" && r != nil && r.Begun > missing.editedUntil {
+			skipping = append(skipping, plan.ShortName(exit.To))
+		}
+	}
+	if skipping == nil {
+		return
+	}
+	advice := "Choose an earlier --since"
+	if missing.clauses != nil {
+		advice += ", and first restore the input of each week or month that it reaches. If that is gone for good, such a row can only be corrected by hand; " +
+			"a table by day can get a rebuild of its own afterwards, with an earlier --since"
+	}
+	p.doubt(consent.Doubt{Reason: consent.Corrections, Text: fmt.Sprintf("%s was corrected, but its rows end by %s, before --since. So %s would keep the results of its former version, and no later run would say so. %s",
+		missing.edited, time.UnixMilli(missing.editedUntil).UTC().Format(time.RFC3339), strings.Join(skipping, " and "), advice)})
 }
 
 // noteHole notes the part of a spout's history that retention can't explain. It may be inside a range, whatever --since says.
@@ -165,11 +195,15 @@ func (p *Plan) guardAgainst(missing gaps) {
 	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
 		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
 	}
-	if p.safeSince != "" {
+	safe, _ := timerange.TimeOf(p.safeSince) // without one, it is 0
+	skipsEdit := missing.edited != "" && safe > missing.editedUntil
+	if skipsEdit {
+		advice += fmt.Sprintf(". But that range lacks the corrected rows of %s: to get them, restore the input", missing.edited)
+	} else if p.safeSince != "" {
 		advice += p.ownPeriodAdvice() + p.nearGapAdvice(missing)
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})
-	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" {
+	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" && !skipsEdit {
 		p.Refusals[len(p.Refusals)-1] += ", which can replace a whole row with a part. It is safer to use that --since"
 	}
 }

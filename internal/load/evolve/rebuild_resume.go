@@ -55,7 +55,8 @@ func (r *rebuilding) meet(running *plan.Rebuild, edits []edit) {
 			name, strings.Join(r.spec.Names, ", "), rebuildFlags(Rebuild, running.Names))
 	default:
 		r.rebuild = running
-		if slices.ContainsFunc(running.Branch, func(id string) bool { return !r.part(id).Builtin }) {
+		hasCode := slices.ContainsFunc(running.Branch, func(id string) bool { return !r.part(id).Builtin })
+		if hasCode && running.Progress.Phase == plan.Replaying {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("the rebuild of %s resumes with your code as it is now. If that was edited meanwhile, the result mixes both versions: add %s to start again",
 				name, rebuildFlags(Rebuild, running.Names)))
 		}

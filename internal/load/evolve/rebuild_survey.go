@@ -91,6 +91,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		p.doubtTotals()
 		p.doubtCorrections(missing.spouts)
 	}
+	p.doubtSkippedEdit(missing)
 	p.warnOfEarlierInput()
 	if p.withoutFills != nil && p.Err() != nil && !p.isUnsurveyed {
 		p.giveUpFills(s, strict)

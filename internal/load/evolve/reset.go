@@ -87,6 +87,7 @@ func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
 	if reset.areBack {
 		earlier = nil
 	}
+	missing.noteEdit(extent)
 	if earlier != nil {
 		clauses = slices.Insert(clauses, 0, "some were gone at an earlier reset")
 	}

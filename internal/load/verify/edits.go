@@ -7,6 +7,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/load/evolve"
 	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/rowdiff"
 )
 
 // This file decides what a repair does with the other tables that an edit of the job concerns.
@@ -27,7 +28,7 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		case output.Tables == nil && output.lacksInput:
 			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
 		case !isEqual || !output.hasOpenWindows || output.hasNewFailures:
-		case v.wouldLoseInput(output, differing), !output.hasStaleWindows && v.wouldGetFloor(output, differing):
+		case v.wouldLoseInput(output, differing), !output.hasStaleWindows && !suggestsEditedCode(differing) && v.wouldGetFloor(output, differing):
 			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
 		default:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
@@ -35,6 +36,13 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		}
 	}
 	return others
+}
+
+// suggestsEditedCode reports whether some outputs differ in more rows than an edit by hand explains, and not by a restore.
+func suggestsEditedCode(differing []*Output) bool {
+	return slices.ContainsFunc(differing, func(o *Output) bool {
+		return !o.isRestored && slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Missing+t.Extra+t.Different > 1 })
+	})
 }
 
 // noteSameLookups names the outputs that can't be compared for lack of input, and join a table that also leads to some outputs that differ.

@@ -93,11 +93,10 @@ func (v *verification) obstacleOf(c *plan.Component, output *Output) string {
 	if !p.Rebuild().Exits[0].Upserts && isKeyed && v.capturedBefore(c.ID) == nil {
 		return "its key is no field of its tuples"
 	}
-	obstacle := v.judge(p, output)
-	if obstacle != "" && p.HasGaps() && !p.HasEditedFile() {
+	if p.HasGaps() && !p.HasEditedFile() {
 		output.storingSink, output.isComparableLater = p.StoringSink(c.ID), p.SafeSince() != ""
 	}
-	return obstacle
+	return v.judge(p, output)
 }
 
 func (v *verification) sharesTable(sink *plan.Component) bool {

@@ -48,16 +48,21 @@ func (v *verification) repairUncompared() {
 		mayBeRestored := o.NotCompared != "" && !o.lacksTable && slices.ContainsFunc(v.report.Outputs, isRestoredNeighbour)
 		switch {
 		case mayBeRestored && o.storingSink != "":
-			v.addRepair("--reset-state", o.storingSink)
-			o.Notes = append(o.Notes, "its database was restored, so the repair writes the rows that the job has stored again. It deletes no extra row")
+			v.writeStoredRows(o)
 		case mayBeRestored && o.hasGaps:
 			o.Notes = append(o.Notes, "its database was restored, so the repair does not start if this sink has lost a batch too. Restore its input, and verify again. "+
 				"If that input is gone for good, run the repair from a savepoint, as its error says: the rows that this table has lost then stay missing")
 		case mayBeRestored:
 			o.Notes = append(o.Notes, "its database was restored, so the repair does not start if this sink has lost a batch too. "+
 				"Then run the repair from a savepoint, as its error says: the rows that this sink has lost stay missing")
-		case o.storingSink != "" && !o.isComparableLater:
+		case o.NotCompared != "" && o.storingSink != "" && !o.isComparableLater:
 			o.Notes = append(o.Notes, fmt.Sprintf("if the table was edited by hand or restored, gstorm run with --reset-state %s writes the rows that the job has stored again", o.storingSink))
 		}
 	}
+}
+
+// writeStoredRows repairs a restored table from the job's state, which also has the rows whose input is gone.
+func (v *verification) writeStoredRows(o *Output) {
+	v.addRepair("--reset-state", o.storingSink)
+	o.Notes = append(o.Notes, "its database was restored, so the repair writes the rows that the job has stored again. It deletes no extra row: verify again afterwards")
 }

@@ -23,9 +23,15 @@ const earlierRows = "rows from before a change of that table may be right as the
 // planRepair sets Report.Repair, and adds to each output that differs what the user has to know before.
 func (v *verification) planRepair() {
 	var rebuilt, keyless []*Output
+	canStart := true
 	for _, output := range v.report.Outputs {
-		needsNewWindows := output.hasStaleWindows && !output.hasGaps // otherwise withSameCode weighs what a rebuild would lose
+		needsNewWindows := output.hasStaleWindows && !v.wouldLoseInput(output, nil)
 		if !output.Differs() && !output.isRestored && !output.lacksTable && !needsNewWindows {
+			continue
+		}
+		if output.isRestored && output.storingSink != "" { // a rebuild would drop the state of the rows before its range
+			v.report.IsRunning = v.report.IsRunning || output.isRunning
+			v.writeStoredRows(output)
 			continue
 		}
 		if output.isRestored {
@@ -47,8 +53,8 @@ func (v *verification) planRepair() {
 		case output.mayLoseRows:
 			continue
 		case v.hasLostEarlierRows(output):
-			v.report.IsRefused = true
-			output.Notes = append(output.Notes, "no repair is offered, because the first rows of its range differ too, so the backup is probably older: verify with an earlier --since, or without it")
+			v.report.IsRefused, canStart = true, false
+			output.Notes = append(output.Notes, "no repair is offered, because the first rows of its range differ too, so the backup is probably older: verify with "+v.earlierRange(output))
 			continue
 		case output.hasEarlierLookups:
 			output.Notes = append(output.Notes, fmt.Sprintf("the repair leaves it out, because it may be right. It %s. If the table has not changed, add --rebuild %s yourself", evolve.EarlierLookups, output.Name))
@@ -80,6 +86,9 @@ func (v *verification) planRepair() {
 		rebuilt = append(rebuilt, v.withSameCode(rebuilt)...)
 		v.rebuild(append(rebuilt, v.withEditedQuery(rebuilt)...))
 	}
+	if !canStart {
+		v.report.Repair = nil
+	}
 	for _, output := range keyless {
 		v.noteEmptying(output)
 	}
@@ -102,7 +111,7 @@ func (v *verification) restoredRangeAdvice(output *Output) string {
 // hasLostEarlierRows reports whether a restored output differs from the beginning of its range on, although its history would allow an earlier one.
 func (v *verification) hasLostEarlierRows(output *Output) bool {
 	exit := v.exitWithRange(output)
-	if !output.isRestored || output.hasGaps || exit == nil {
+	if !output.isRestored || exit == nil || v.earlierRange(output) == "" {
 		return false
 	}
 	firstWritten, isKnown := timerange.TimeOf(exit.Range.FirstWritten)
@@ -110,6 +119,19 @@ func (v *verification) hasLostEarlierRows(output *Output) bool {
 	first, hasTime := timerange.TimeOf(v.spanOfDifferences(output).Lowest)
 	hasSameLimit := v.inventory.LastSince(v.plan.FormerID(output.id)) == v.version.Config[gstorm.RebuildSince] // earlier rows differ on purpose
 	return hasEarlierRows && hasTime && first <= exit.Range.From && !hasSameLimit
+}
+
+// earlierRange returns how to compare more rows of an output, as the end of a sentence; "": their input may be gone.
+func (v *verification) earlierRange(output *Output) string {
+	if !output.hasGaps {
+		return "an earlier --since, or without it"
+	}
+	given, _ := v.version.Config[gstorm.RebuildSince].(string)
+	whole := v.planWith(v.repairSettings([]*Output{output}).Merge(gstorm.Config{gstorm.RebuildSince: ""}))
+	if evolve.IsEarlier(whole.SafeSince(), given) {
+		return "--since " + whole.SafeSince()
+	}
+	return ""
 }
 
 // noteEmptying says what the repair of a sink without a key needs. Nobody is told to empty a table that the printed command would not fill.

@@ -48,7 +48,7 @@ type Output struct {
 
 	id           string
 	table        string   // see plan.Component.TableName; "" if Name tells it
-	storingSink  string   // evolve.Plan.StoringSink, if it is not compared because history is gone
+	storingSink  string   // evolve.Plan.StoringSink, if history is gone
 	caveats      []string // the notes if it differs
 	snapshots    []string // see evolve.Plan.Snapshots
 	isRunning    bool

@@ -14,7 +14,7 @@ type Reason string
 const (
 	Gaps        Reason = "gaps"        // a part of the history is gone
 	Totals      Reason = "totals"      // and all-time totals will lack that part
-	Corrections Reason = "corrections" // or later changes will not find the rows of that part
+	Corrections Reason = "corrections" // or later changes will not find the rows of that part; or a range lacks a corrected file
 	Lookups     Reason = "lookups"     // a table that is looked up has only its current rows
 	Clock       Reason = "clock"       // a step goes by the processing time
 	Snapshot    Reason = "snapshot"    // a database has its current rows, and not their changes

@@ -27,6 +27,10 @@ type Extent struct {
 	Missing []string
 	// IsEdited says that one of these parts is a file that is still there in another version, so it need not be old.
 	IsEdited bool
+	// Edited is the earliest of those files, and EditedUntil the latest time that its rows had, in milliseconds since 1970: their event time, or
+	// else that of the file. "" and 0: no such time is known.
+	Edited      string
+	EditedUntil int64
 	// GoneUntil is the latest time that the other parts can have, in milliseconds since 1970; 0: it is not known.
 	GoneUntil int64
 	// GoneWritten is when the last of the oldest files that are gone was written, in the same unit, if GoneUntil is not known.
