@@ -49,6 +49,12 @@ func (c *Client) Replicate(ctx context.Context, id string, nodes []string) error
 	return c.do(ctx, http.MethodPost, "/v1/internal/replicas/"+url.PathEscape(id), append([]string{}, nodes...), nil)
 }
 
+// StateTables returns the digests of the tables that the agent that is asked has of a state (keeper.Keeper.Tables).
+func (c *Client) StateTables(ctx context.Context, id string) (digests map[string]string, err error) {
+	err = c.do(ctx, http.MethodGet, "/v1/internal/state/"+url.PathEscape(id)+"/tables", nil, &digests)
+	return digests, err
+}
+
 // Salvage has the agent that is asked replace its damaged replica of a state by the last intact checkpoint (keeper.Keeper.Salvage).
 func (c *Client) Salvage(ctx context.Context, id string) error {
 	return c.do(ctx, http.MethodPost, "/v1/internal/salvage/"+url.PathEscape(id), nil, nil)

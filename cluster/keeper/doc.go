@@ -5,7 +5,7 @@
 // One of the workers of a topology sends each commit to a node, which writes it to its disk, and meanwhile to that of a second node. Then a
 // command of the replicated log decides the commit (fsm.Commit). So a commit that counts is on the disks of the nodes that the command names.
 //
-// A second node that lacks the commits before gets a whole copy. Until it has that and the commits that came meanwhile, they count on one node.
+// A second node that lacks the commits before gets a whole copy, without the tables that it has. Until it has that and the commits that came meanwhile, they count on one node.
 //
 // If the topology has a bucket, a decided commit is neither acknowledged nor read until that has it too (Options.Publish).
 //

@@ -66,6 +66,8 @@ type Options struct {
 	Publish func(ctx context.Context, topology string, b *fsm.Bucket, number uint64) error
 	// Salvage has another node call the Keeper's method of that name. It may be nil.
 	Salvage func(ctx context.Context, node, topology string) error
+	// Tables has another node call the Keeper's method of that name. It may be nil: a sorted state is then copied as its values.
+	Tables func(ctx context.Context, node, topology string) (map[string]string, error)
 	// Shunned reports whether a node is being vacated, as of the last call of Cluster.Kept. It may be nil.
 	Shunned func(node string) bool
 	// CopyWithin limits how long a small commit waits for the second node; a large one has state.TimeFor more. 0: 5 s.

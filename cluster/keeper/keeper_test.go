@@ -64,6 +64,13 @@ func (c *country) apply(command fsm.Command) {
 func (c *country) start(node string) {
 	k := New(Options{
 		Folder: filepath.Join(c.folder, node), Node: node, Cluster: &view{c, node}, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), CopyWithin: cmp.Or(c.copyWithin, time.Second),
+		Tables: func(_ context.Context, other, topology string) (digests map[string]string, err error) {
+			err = (&view{c, node}).at(other, func(k *Keeper) (err error) {
+				digests, err = k.Tables(topology)
+				return err
+			})
+			return digests, err
+		},
 		Salvage: func(_ context.Context, other, topology string) error {
 			return (&view{c, node}).at(other, func(k *Keeper) error { return k.Salvage(topology) })
 		},

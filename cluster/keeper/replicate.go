@@ -104,6 +104,34 @@ func holds(kept *fsm.Kept, node string, last uint64) bool {
 	return last >= kept.Number && slices.Contains(kept.Nodes, node)
 }
 
+// Tables is disk.TableDigests for the state of a topology here, also if that is behind or damaged.
+func (k *Keeper) Tables(topology string) (map[string]string, error) {
+	h, err := k.of(topology)
+	if err != nil {
+		return nil, err
+	}
+	h.mu.Lock()
+	if h.used = time.Now(); h.store != nil {
+		h.store.SortLast() // a merge must not replace the tables afterwards
+	}
+	h.mu.Unlock()
+	digests, err := disk.TableDigests(h.dir)
+	if err != nil {
+		return map[string]string{}, nil //nolint:nilerr // the copy replaces what can't be read
+	}
+	return digests, nil
+}
+
+// copierFor returns the function that writes a state for another node. If the state is sorted, its copy lacks the tables that the node has.
+func (k *Keeper) copierFor(ctx context.Context, node string, h *held) func(io.Writer) (number uint64, err error) {
+	if k.options.Tables != nil && disk.SortedUpTo(h.dir) > 0 {
+		if held, err := k.options.Tables(ctx, node, h.topology); err == nil { // an earlier version has no answer
+			return func(to io.Writer) (uint64, error) { return disk.CopyFiles(h.dir, held, to) }
+		}
+	}
+	return func(to io.Writer) (uint64, error) { return disk.Copy(h.dir, nil, to) }
+}
+
 // mayReplace returns an error if the state here must not be replaced by a copy, because it has the last commit, or one that may be about to count.
 // That applies also if the log does not name this node, because the command that does may be in flight. The sender is behind then, or needs no copy
 // at its next attempt. repairs reports that the log names this node, and its replica is bad. h.mu is held.
@@ -140,7 +168,7 @@ func (k *Keeper) keptNow(h *held) (*fsm.Kept, error) {
 // left of it, and a copy of another one would pass for a replica. h.making and h.mu are held.
 func (k *Keeper) repair(h *held, from io.Reader) error {
 	return k.WithTemporary(func(dir string) error {
-		number, err := disk.Receive(dir, from)
+		number, err := disk.ReceiveBeside(dir, h.dir, from)
 		if err != nil {
 			return err
 		}
@@ -153,7 +181,7 @@ func (k *Keeper) repair(h *held, from io.Reader) error {
 		}
 		return piped(
 			func(to io.Writer) error {
-				_, err := disk.Copy(dir, nil, to)
+				_, err := disk.CopyFiles(dir, nil, to)
 				return err
 			},
 			func(from io.Reader) error {

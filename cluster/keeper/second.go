@@ -11,7 +11,6 @@ import (
 
 	"github.com/gstorm/gstorm/cluster/fsm"
 	"github.com/gstorm/gstorm/state"
-	"github.com/gstorm/gstorm/state/disk"
 )
 
 // followers are the nodes to which this node sends the commits of a topology: one, and more while a replica moves.
@@ -193,13 +192,14 @@ func (k *Keeper) lose(h *held, node string, err error) {
 
 // copyAll gives a follower the whole state, and then the commits that have come meanwhile.
 func (k *Keeper) copyAll(ctx context.Context, h *held, f *follower, missing *backlog) error {
+	write := k.copierFor(ctx, f.node, h)
 	from, to := io.Pipe()
 	numbers := make(chan uint64, 1)
 	go func() {
 		var number uint64
 		err := h.checkName() // the receiver would take a damaged one over
 		if err == nil {
-			number, err = disk.Copy(h.dir, nil, to)
+			number, err = write(to)
 		}
 		_ = to.CloseWithError(k.suspect(h, err))
 		numbers <- number

@@ -3,6 +3,9 @@ package keeper
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -89,4 +92,40 @@ func TestABacklogIsLimited(t *testing.T) {
 			t.Errorf("commit %d: %v", number+1, err)
 		}
 	}
+}
+
+func TestASecondNodeThatReturnsKeepsItsTables(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCountry(t, 1)
+		last := uint64(0)
+		commit := func(size int) {
+			value := json.RawMessage(strings.Repeat("1", size))
+			changes := state.Pack([]state.Change{{Component: "cart", State: "items", Key: fmt.Sprintf("[%d]", last), Value: value}})
+			if err := c.nodes["n1"].Commit(t.Context(), &Record{Topology: "carts-1", After: last, Number: last + 1, Changes: changes, Sorts: true}); err != nil {
+				t.Fatal(err)
+			}
+			last++
+			synctest.Wait()
+		}
+		commit(65 << 20)
+		commit(1)
+		c.start("n2")
+		commit(1)
+		table := filepath.Join(c.folder, "n2", "carts-1", "0-1.table")
+		first, err := os.Stat(table)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.stop("n2")
+		commit(1)
+		c.start("n2")
+		commit(1)
+		if again, err := os.Stat(table); err != nil || !os.SameFile(first, again) || len(c.holders()) != 2 {
+			t.Fatalf("the state is on %v, and the table of n2 was replaced or is gone: %v", c.holders(), err)
+		}
+		values := uint64(0)
+		if number, err := c.nodes["n2"].Visit("carts-1", func(*state.Change) error { values++; return nil }); err != nil || number != last || values != last {
+			t.Errorf("n2 has %d values as of commit %d, want %d: %v", values, number, last, err)
+		}
+	})
 }

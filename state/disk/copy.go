@@ -17,6 +17,9 @@ import (
 
 // A copy of a folder has the form of a base: its first lines, and records with all values, of which the last one is empty.
 
+// copyName stands for a copy in errors.
+const copyName = "the copy of a state"
+
 // stream is a part that is written to an io.Writer.
 type stream struct {
 	file
@@ -80,7 +83,7 @@ func Has(dir string) bool {
 func ReadCopy(from io.Reader, f func(*state.Change) error) (topology string, number uint64, err error) {
 	var b buffer
 	in := bufio.NewReaderSize(from, 1<<16)
-	h, at, err := readLines(in, "the copy of a state")
+	h, at, err := readLines(in, copyName)
 	if err != nil {
 		return "", 0, err
 	}
@@ -115,7 +118,7 @@ func ReadCopy(from io.Reader, f func(*state.Change) error) (topology string, num
 		}
 		at += headSize + int64(length)
 	}
-	return topology, number, &DamagedError{"the copy of a state", at, short(err)}
+	return topology, number, &DamagedError{copyName, at, short(err)}
 }
 
 // mostRecord limits the size of a record of a copy, so that a damaged length does not fill the memory. A record has one value at least.
@@ -123,8 +126,18 @@ const mostRecord = 1 << 32
 
 // Receive replaces what a folder has by a copy, and returns the number of its commit. No process may use the folder.
 func Receive(dir string, from io.Reader) (number uint64, err error) {
+	return ReceiveBeside(dir, dir, from)
+}
+
+// ReceiveBeside is Receive for a result of CopyFiles whose held tables are in the directory former.
+func ReceiveBeside(dir, former string, from io.Reader) (number uint64, err error) {
+	in := bufio.NewReader(from)
 	if err := replaceDirectory(dir, func(partial string) (err error) {
-		number, err = receive(partial, from)
+		if isOfFiles(in) {
+			number, err = receiveFiles(partial, former, in)
+		} else {
+			number, err = receive(partial, in)
+		}
 		return err
 	}); err != nil {
 		return 0, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -81,5 +82,46 @@ func TestIncompleteCopies(t *testing.T) {
 	}
 	if got := items(t, to); len(got) != 2 {
 		t.Errorf("the copy before is %v", got)
+	}
+}
+
+// A sorted directory or its savepoint is copied as its files. The copy lacks the receiver's intact tables, and no part of it passes for the whole.
+func TestCopyOfFiles(t *testing.T) {
+	dir, _ := sortedDirectory(t, threeCommits()...)
+	s := mustOpen(t, dir)
+	mustCommit(t, s, 4, put(`["u3"]`, `3`))
+	frozen, atSavepoint := filepath.Join(t.TempDir(), "savepoint"), items(t, dir)
+	if err := Link(dir, frozen, "savepoint", 4); err != nil {
+		t.Fatal(err)
+	}
+	mustCommit(t, s, 5, put(`["u4"]`, `4`))
+	defer mustClose(t, s)
+	for from, want := range map[string]map[string]string{dir: items(t, dir), frozen: atSavepoint} {
+		to := filepath.Join(t.TempDir(), "replica")
+		replicate := func() []byte {
+			held, _ := TableDigests(to) // it has none at first
+			var copied bytes.Buffer
+			sent, err := CopyFiles(from, held, &copied)
+			received, failed := Receive(to, bytes.NewReader(copied.Bytes()))
+			if err := errors.Join(err, failed); err != nil || sent != received || !maps.Equal(items(t, to), want) {
+				t.Fatalf("commit %d was received as %d, with %v: %v", sent, received, items(t, to), err)
+			}
+			return copied.Bytes()
+		}
+		whole, rest := replicate(), replicate()
+		table := filepath.Join(to, "1-2.table")
+		text, err := os.ReadFile(table)
+		if err == nil {
+			text[len(text)/8]++
+			err = os.WriteFile(table, text, 0o600)
+		}
+		if repair := replicate(); err != nil || len(rest) > len(whole)/2 || len(repair) <= len(rest) {
+			t.Errorf("the whole copy has %d bytes, a second one %d, and that after damage %d: %v", len(whole), len(rest), len(repair), err)
+		}
+		for length := 0; length < len(rest); length += 7 {
+			if _, err := Receive(to, bytes.NewReader(rest[:length])); err == nil {
+				t.Fatalf("%d of %d bytes are a copy", length, len(rest))
+			}
+		}
 	}
 }

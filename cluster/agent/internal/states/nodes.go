@@ -121,6 +121,15 @@ func (n *stateNodes) Replace(ctx context.Context, node, topology string, from io
 	return n.member.Ask(ctx, node, func(ctx context.Context, client *api.Client) error { return client.ReplaceState(ctx, topology, from) })
 }
 
+// tables implements keeper.Options.Tables.
+func (n *stateNodes) tables(ctx context.Context, node, topology string) (digests map[string]string, err error) {
+	err = n.member.Ask(ctx, node, func(ctx context.Context, client *api.Client) (err error) {
+		digests, err = client.StateTables(ctx, topology)
+		return err
+	})
+	return digests, err
+}
+
 // salvage implements keeper.Options.Salvage.
 func (n *stateNodes) salvage(ctx context.Context, node, topology string) error {
 	return n.member.Ask(ctx, node, func(ctx context.Context, client *api.Client) error { return client.Salvage(ctx, topology) })

@@ -54,7 +54,7 @@ func New(me *member.Member, vt *vault.Vault, builtins gstorm.Builtins, newBuilti
 	}
 	v.keeper = keeper.New(keeper.Options{
 		Folder: filepath.Join(me.Data, "state"), Node: me.ID, Cluster: nodes, Logger: me.Log, Stored: stored, Publish: ws.publish, Replaced: v.replaced,
-		Salvage: nodes.salvage, Shunned: nodes.isShunned, StaleAfter: pace.Of(staleAfter),
+		Salvage: nodes.salvage, Tables: nodes.tables, Shunned: nodes.isShunned, StaleAfter: pace.Of(staleAfter),
 	})
 	ws.keeper = v.keeper
 	return &States{member: me, keeper: v.keeper, views: v, writers: ws}
@@ -79,6 +79,7 @@ func (st *States) Routes() map[string]web.Route {
 		"GET /v1/internal/state/{id}":           {Role: web.Internal, Handle: st.getState},
 		"PUT /v1/internal/state/{id}":           {Role: web.Internal, Handle: st.putCommit},
 		"GET /v1/internal/state/{id}/last":      {Role: web.Internal, Handle: st.getLastCommit},
+		"GET /v1/internal/state/{id}/tables":    {Role: web.Internal, Handle: st.getTables},
 		"PUT /v1/internal/state/{id}/copy":      {Role: web.Internal, Handle: st.putStateCopy},
 		"POST /v1/internal/state/{id}/snapshot": {Role: web.Internal, Handle: st.postSnapshot},
 		"POST /v1/internal/buckets/{id}":        {Role: web.Internal, Handle: st.writers.postOwn},
@@ -230,6 +231,14 @@ func (st *States) getLastCommit(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	return web.Answer(w, number)
+}
+
+func (st *States) getTables(w http.ResponseWriter, r *http.Request) error {
+	digests, err := st.keeper.Tables(r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	return web.Answer(w, digests)
 }
 
 func (st *States) postSnapshot(w http.ResponseWriter, r *http.Request) error {
