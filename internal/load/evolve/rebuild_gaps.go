@@ -325,11 +325,19 @@ func (p *Plan) StoringSink(output string) string {
 	return ""
 }
 
-func (p *Plan) doubtTotals() {
+// differenceAdvice returns the sentence for a total that a corrected file should not cost its history; "": no file was corrected.
+func (g gaps) differenceAdvice() string {
+	if g.edited == "" {
+		return ""
+	}
+	return fmt.Sprintf(". If that input is gone for good, put the former version of %s back, upload the difference as a file with a new name, and run without these flags", g.edited)
+}
+
+func (p *Plan) doubtTotals(missing gaps) {
 	for _, r := range p.results {
 		if r.isTotal {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can. "+
-				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.rewriteAdvice(r) + p.siblingAdvice()})
+				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.rewriteAdvice(r) + missing.differenceAdvice() + p.siblingAdvice()})
 		} else if r.allTimeStep != "" {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s follows a step over all time (%s), for which a key whose earlier rows are gone counts as new, or lacks its partners. "+
 				"That only does no harm if the rows of a key are close in time, as duplicates are", plan.ShortName(r.output), r.allTimeStep)})

@@ -88,7 +88,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	if missing.clauses != nil {
 		missing.extendFor(p.results)
 		p.guardAgainst(missing)
-		p.doubtTotals()
+		p.doubtTotals(missing)
 		p.doubtCorrections(missing.spouts)
 	}
 	p.doubtSkippedEdit(missing)

@@ -323,8 +323,12 @@ func (v *verification) rebuild(outputs []*Output) {
 	}
 	outputs[0].Notes = append(outputs[0].Notes, p.FloorWarnings()...)
 	for _, output := range outputs {
-		if output.hasGaps && v.accepts(consent.Gaps) && !v.report.IsRefused {
-			output.Notes = append(output.Notes, "the repair leaves the first rows of its range alone unless their input is known to be whole: if you know that, add "+consent.Gaps.Flag())
+		switch {
+		case !output.hasGaps || !v.accepts(consent.Gaps) || v.report.IsRefused:
+		case p.UndatedGaps() != "":
+			output.Notes = append(output.Notes, "the repair leaves the first rows of its range alone unless their input is known to be whole: if you know that, add "+consent.Gaps.Flag()+" to its command")
+		case !reasons.Has(consent.Gaps): // the input that is gone is known to end before the range
+			reasons = append(reasons, consent.Gaps)
 		}
 	}
 	if slices.ContainsFunc(outputs, v.deletesForeignRows) {
