@@ -47,7 +47,9 @@ func (s *Store) Resident() (all, pending int64) {
 			t.sampled = min(t.sampled+1, samples)
 			t.mean += (float64(t.sizeOf(t.Sample())) - t.mean) / float64(t.sampled)
 		}
-		all += int64(float64(n) * t.mean)
+		if all += int64(float64(n) * t.mean); t.partitions != nil {
+			all += t.partitions.bytes
+		}
 		pending += int64(float64(len(t.dirty))*t.mean) + int64(len(t.deleted)+len(t.expired))*entryBytes
 	}
 	if !s.tracked {
@@ -169,7 +171,7 @@ func (t *Table) writeRecord(key string, record []byte) error {
 		return err
 	}
 	d.only, d.low, d.high = d.only+1, min(d.low, key), max(d.high, key)
-	return nil
+	return t.notePartition(key)
 }
 
 // fetch reads the entry of a key that is not in memory back into it; nil: there is none.
@@ -234,15 +236,26 @@ func (t *Table) pullSpilled(prefix, from string, visit func(*Entry) bool) {
 	}
 }
 
-// scanSpilled is Scan for a tree that has spilled. It looks up each entry in memory separately, because visit may fetch others.
+// firstInTree returns the first entry in memory with a prefix from a key on; nil: there is none. Scans of a table that has spilled look up each
+// entry with it, because a visit may fetch others.
+func (t *Table) firstInTree(prefix, from string) (first *Entry) {
+	t.tree.ascend(from, func(e *Entry) bool {
+		if strings.HasPrefix(e.Key, prefix) {
+			first = e
+		}
+		return false
+	})
+	return first
+}
+
+// scanSpilled is Scan for a tree that has spilled.
 func (t *Table) scanSpilled(prefix, from string, visit func(key string, row value.Row) bool) {
 	d, next, more := t.spilled, prefix+from, true
 	// inMemory visits the entries in memory while their keys are in range.
 	inMemory := func(inRange func(key string) bool) {
 		for more {
-			var e *Entry
-			t.tree.ascend(next, func(found *Entry) bool { e = found; return false })
-			if e == nil || !strings.HasPrefix(e.Key, prefix) || !inRange(e.Key) {
+			e := t.firstInTree(prefix, next)
+			if e == nil || !inRange(e.Key) {
 				return
 			}
 			next, more = e.Key+"\x00", visit(e.Key, e.Value())

@@ -25,11 +25,12 @@ type Table struct {
 	deleted map[string]bool // keys that the last checkpoint has
 	expired []string        // likewise; see ExpireFirst
 
-	objects objectCodec // nil: its entries are rows
-	spilled *spilled    // nil: no entry has spilled
-	inPlace *inPlace    // nil: all entries of the last checkpoint are loaded
-	mean    float64     // bytes of an entry in memory, by so many samples
-	sampled int
+	objects    objectCodec      // nil: its entries are rows
+	spilled    *spilled         // nil: no entry has spilled
+	inPlace    *inPlace         // nil: all entries of the last checkpoint are loaded
+	partitions *partitionFilter // nil: it has none, or has not begun to spill
+	mean       float64          // bytes of an entry in memory, by so many samples
+	sampled    int
 }
 
 // Entry is a key with its row.
@@ -246,8 +247,13 @@ func (t *Table) loadedEntries(prefix, from string, visit func(*Entry) bool) {
 	switch {
 	case t.partitioned():
 		t.hashed.ascend(prefix+from, visit)
-	case t.spilled != nil && t.hashed == nil:
+	case t.spilled != nil && t.hashed == nil && t.mayHaveSpilled(prefix):
 		t.pullSpilled(prefix, from, visit)
+	case t.spilled != nil && t.hashed == nil:
+		e := t.firstInTree(prefix, prefix+from)
+		for e != nil && visit(e) {
+			e = t.firstInTree(prefix, e.Key+"\x00")
+		}
 	default:
 		t.tree.ascend(prefix+from, func(e *Entry) bool { return strings.HasPrefix(e.Key, prefix) && visit(e) })
 	}
@@ -276,7 +282,7 @@ func (t *Table) order() {
 		for e := range t.hashed.all() {
 			t.tree.set(e)
 		}
-		t.hashed = nil
+		t.hashed, t.partitions = nil, newPartitionFilter(t.hashed.columns)
 	}
 }
 
@@ -307,7 +313,7 @@ func (t *Table) Last(prefix, upTo string) (key string, row value.Row) {
 	if e != nil && strings.HasPrefix(e.Key, prefix) {
 		key, row = e.Key, e.Value()
 	}
-	if t.spilled != nil {
+	if t.spilled != nil && t.mayHaveSpilled(prefix) {
 		return t.lastSpilled(prefix, upTo, key, row)
 	}
 	return key, row

@@ -191,3 +191,36 @@ func TestAFailedAttemptLeavesNoMark(t *testing.T) {
 		t.Errorf("the marks are %v and %v, want true and false", kept.Marked, undone.Marked)
 	}
 }
+
+// A scan finds the spilled entries of its partition, also while the filter of the partitions grows, is full and is made again.
+func TestSpilledPartitionsAreFound(t *testing.T) {
+	for _, budget := range []int64{1, 1 << 30} {
+		var store Store
+		table, random := store.NewTable(), rand.New(rand.NewPCG(1, 1))
+		table.Partition(1)
+		store.SpillTo(spill.NewDisk(*(&spilltest.Store{}).Options(budget), func(error) {}), false)
+		model := map[string][]string{}
+		for step := range 5 * smallestFilter {
+			partition := string(value.AppendKey(nil, int64(random.IntN(3000))))
+			var got []string
+			table.Scan(partition, "", func(key string, _ value.Row) bool { got = append(got, key); return true })
+			last, _ := table.Last(partition, AfterAll)
+			if want := model[partition]; !slices.Equal(got, want) || want != nil && last != want[len(want)-1] {
+				t.Fatalf("budget %d, step %d: the scan finds %q and Last %q, want %q", budget, step, got, last, want)
+			}
+			if shrinks := step/(2*smallestFilter) == 1; shrinks && step%2 == 0 {
+				table.Clear(partition)
+				delete(model, partition)
+			} else {
+				key := partition + strconv.Itoa(100_000+step)
+				table.Put(key, value.Row{int64(step)})
+				model[partition] = append(model[partition], key)
+			}
+			if step%50 == 0 {
+				if err := store.Evict(0.9); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+	}
+}
