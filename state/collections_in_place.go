@@ -11,8 +11,8 @@ import (
 
 // A section has an entry for each element of a collection. The keys of one collection begin with the same text, so they are neighbours.
 
-// ReadInPlace adds the stored entries of a share to those of Load, and is called before Finish. A plain state must meet the conditions of
-// Values.ReadInPlace. So must collections, which must also be stored as the kind that they have now.
+// ReadInPlace adds the stored entries of a share to those of Load, and is called before Finish. See Values.ReadInPlace.
+// Collections must be stored as the kind that they have now.
 func (l *Loader) ReadInPlace(share spill.Share) {
 	kind, name := CollectionOf(share.Section.State)
 	if kind == "" {

@@ -10,8 +10,8 @@ import (
 
 // This file loads the values of a state that is read in place before an access needs them; see spill.Unread.
 
-// ReadInPlace adds the stored values of a share to those that were loaded. It follows SpillTo, whose disk gets the errors. The state must have no
-// time to live, because no sweep would find these values.
+// ReadInPlace adds the stored values of a share to those that were loaded. It follows SpillTo, whose disk gets the errors. No sweep finds
+// a value that has expired until it is loaded.
 func (v *Values) ReadInPlace(share spill.Share) {
 	var err error
 	v.unread, err = spill.NewUnread(share, func(e *spill.Entry, _ bool) {
@@ -40,10 +40,16 @@ func (v *Values) loadUnread(key []byte) uint32 {
 	return i
 }
 
-// peekUnread returns the unread value of a key; nil: there is none.
-func (v *Values) peekUnread(key []byte) (value json.RawMessage) {
-	if !v.unread.IsEmpty() {
-		_ = v.spilled.space.Fail(v.unread.Peek(box.View(key), func(e *spill.Entry) { value = bytes.Clone(e.Row) })) // the disk keeps the error
+// peekUnread returns the unread value of a key; nil: there is none, or it has expired.
+func (v *Values) peekUnread(key []byte, now int64) (value json.RawMessage) {
+	if v.unread.IsEmpty() {
+		return nil
 	}
+	err := v.unread.Peek(box.View(key), func(e *spill.Entry) {
+		if !v.ended(&entry{written: e.Written}, now) {
+			value = bytes.Clone(e.Row)
+		}
+	})
+	_ = v.spilled.space.Fail(err) // the disk keeps the error
 	return value
 }

@@ -116,3 +116,33 @@ func TestListsThatAreReadInPlaceAreLists(t *testing.T) {
 		})
 	})
 }
+
+// A value that is read in place expires like a loaded one, and is deleted once it is loaded.
+func TestAValueExpiresInPlace(t *testing.T) {
+	table := NewTable(map[string]time.Duration{"n": time.Second})
+	table.State("n").SpillTo((&spilltest.Store{}).Disk())
+	section := spilltest.Section([]spill.Entry{{Key: []byte("[1]"), Row: []byte("1"), Written: 5000}, {Key: []byte("[2]"), Row: []byte("2"), Written: 1000}}, 1000)
+	table.State("n").ReadInPlace(spill.Share{Section: section, Reader: section.NewReader(), Tasks: 1, Owns: func(*spill.Entry) bool { return true }})
+	for _, get := range []func(string, []byte, int64) any{table.Peek, table.Get} {
+		if young, old := get("n", []byte("[1]"), 5999), get("n", []byte("[2]"), 5999); young == nil || old != nil {
+			t.Errorf("the young value is %s, and the expired one %s", young, old)
+		}
+	}
+	var changes []Change
+	if err := table.Changes(5999, func(c Change) { changes = append(changes, c) }); err != nil || len(changes) != 1 || changes[0].Key != "[2]" || changes[0].Value != nil {
+		t.Errorf("the checkpoint has %+v: %v", changes, err)
+	}
+}
+
+// A short run has one or two checkpoints, so the first one deletes all loaded values that have expired.
+func TestTheFirstCheckpointDeletesAllExpiredValues(t *testing.T) {
+	const values = 20_000
+	table := NewTable(map[string]time.Duration{"n": time.Second})
+	for i := range values {
+		table.Load(&Change{State: "n", Key: fmt.Sprintf("[%d]", i), Value: []byte("1"), Written: int64(i % 2 * 5000)})
+	}
+	deleted := 0
+	if err := table.Changes(5000, func(Change) { deleted++ }); err != nil || deleted != values/2 {
+		t.Errorf("%d values are deleted, want %d: %v", deleted, values/2, err)
+	}
+}

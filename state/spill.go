@@ -85,7 +85,7 @@ func (t *Table) Peek(state string, key []byte, now int64) any {
 	if value, written := v.spilled.read(key); value != nil && !v.ended(&entry{written: written}, now) {
 		return value
 	}
-	if value := v.peekUnread(key); value != nil {
+	if value := v.peekUnread(key, now); value != nil {
 		return value
 	}
 	return nil

@@ -472,12 +472,17 @@ func (v *Values) change(i uint32) {
 
 func (v *Values) ended(e *entry, now int64) bool { return v.ttl > 0 && now-e.written >= v.ttl }
 
-// sweep deletes values that have ended. It looks at a part of a large table, so that no call takes long.
+// sweep deletes values that have ended. It looks at a part of a large table, so that no call takes long. The first call looks at all, because
+// a short run would otherwise never get beyond the same first values.
 func (v *Values) sweep(now int64) {
 	if v.ttl == 0 || v.used == 0 {
 		return
 	}
-	for range min(v.used, max(8192, v.used/64+1)) {
+	portion := min(v.used, max(8192, v.used/64+1))
+	if isFirst := v.swept == none; isFirst {
+		portion = v.used
+	}
+	for range portion {
 		if v.swept++; v.swept > v.used {
 			v.swept = 1
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/gstorm/gstorm/internal/observe/probe"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/value/box"
 	"github.com/gstorm/gstorm/internal/value/trait"
 	"github.com/gstorm/gstorm/state"
 )
@@ -25,7 +26,7 @@ func dedupeDefinition() catalog.Definition {
 		Details: "With several tasks, subscribe with the fields grouping on fields of `by`. Otherwise equal tuples can reach different tasks, which both emit them.",
 		Options: []catalog.Option{
 			{Name: "by", Type: catalog.Texts, Doc: "tuples with equal values of these fields are equal; without it, all fields count"},
-			{Name: "within", Type: catalog.Seconds, Default: 3600, Doc: "how long after a tuple was emitted equal ones are dropped"},
+			{Name: "within", Type: catalog.Seconds, Default: keys.RememberedSeconds, Doc: "how long after a tuple was emitted equal ones are dropped"},
 		},
 		Streams: []catalog.Stream{{Name: "default", Fields: "those of the input", Doc: "the first tuples"}},
 		Promise: "The keys seen so far are [state](docs/concepts/state.md), and are included in checkpoints. A tuple that fails in a later bolt is redelivered to that bolt, " +
@@ -52,7 +53,7 @@ func dedupeDefinition() catalog.Definition {
 	}
 }
 
-// dedupeBolt stores the keys that it has emitted. It implements gstorm.Keeper and spill.Keeper.
+// dedupeBolt stores the keys that it has emitted. It implements gstorm.Keeper, spill.Keeper and spill.InPlaceRestorer.
 type dedupeBolt struct {
 	catalog.NoTicks
 	keys     keys.Reader // its fields are nil before the first tuple if all fields count
@@ -144,6 +145,33 @@ func (b *dedupeBolt) RestoreState(key string, value json.RawMessage) error {
 	return nil
 }
 
+// RestoreInPlace implements spill.InPlaceRestorer, for keys in their canonical form.
+func (b *dedupeBolt) RestoreInPlace(share spill.Share) error {
+	b.saves, share.Reader = true, emittedTimes{share.Reader}
+	b.emitted.State("").ReadInPlace(share)
+	return b.disk.Err()
+}
+
+// emittedTimes is a spill.Reader whose entries count as written when their tuples were emitted, and not at the next checkpoint.
+type emittedTimes struct{ spill.Reader }
+
+func withEmittedTime(e *spill.Entry) *spill.Entry {
+	if at, err := strconv.ParseInt(box.View(e.Row), 10, 64); err == nil {
+		e.Written = at
+	}
+	return e
+}
+
+// Get implements spill.Reader.
+func (r emittedTimes) Get(key string, visit func(*spill.Entry)) error {
+	return r.Reader.Get(key, func(e *spill.Entry) { visit(withEmittedTime(e)) })
+}
+
+// Scan implements spill.Reader.
+func (r emittedTimes) Scan(from string, visit func(*spill.Entry) bool) error {
+	return r.Reader.Scan(from, func(e *spill.Entry) bool { return visit(withEmittedTime(e)) })
+}
+
 // SpillTo implements spill.Keeper.
 func (b *dedupeBolt) SpillTo(d *spill.Disk, checkpointed bool) {
 	b.disk, b.willSave = d, checkpointed
@@ -178,6 +206,6 @@ func (b *dedupeBolt) DropsRepeats() {}
 // Operators implements probe.Inspected.
 func (b *dedupeBolt) Operators() []stats.Operator {
 	o := b.probe.Report("", probe.Keyed("dedupe", b.keys.Fields))
-	o.Entries = uint64(b.emitted.Len())
+	o.Entries = uint64(b.emitted.Len() + b.emitted.Unread())
 	return []stats.Operator{o}
 }

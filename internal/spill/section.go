@@ -26,7 +26,7 @@ type Section struct {
 // IsOfQuery reports whether the section is a table of a query.
 func (s *Section) IsOfQuery() bool { return s.Format != 0 }
 
-// Selector reports whether a section may stay in the files. It gets no Sample and no NewReader.
+// Selector reports whether a section may stay in the files. It gets no NewReader.
 type Selector = func(*Section) bool
 
 // Entry is an entry of a Section. It is only valid during the visit.
@@ -56,8 +56,23 @@ type InPlaceRestorer interface {
 
 // Sampled is the SampleHash of a stored key, and the size of that key and its value.
 type Sampled struct {
-	Hash uint64
-	Size int
+	Hash    uint64
+	Size    int
+	Written int64 // see Entry.Written; 0: it is not known
+}
+
+// ShareWrittenBy estimates which share of the entries was written at a time or before it. It returns 1 if there is no sample.
+func (s *Section) ShareWrittenBy(at int64) float64 {
+	if len(s.Sample) == 0 {
+		return 1
+	}
+	older := 0
+	for _, sampled := range s.Sample {
+		if sampled.Written <= at {
+			older++
+		}
+	}
+	return float64(older) / float64(len(s.Sample))
 }
 
 // SampleBits is the number of leading zeros of a hash that is sampled.

@@ -58,16 +58,17 @@ func (s *Store) LoadSections(o InPlace, f func(*state.Change) error) (number uin
 	return s.files.number, scanTables(s.files.tables, d, load, func(first *entry) (bool, error) {
 		_, form, _, _ := splitValue(first.value) // it was decoded
 		size := s.shared.sizeOf(d.prefix)
-		section := d.section.describe(size)
-		isSearchable := form == d.section.valueForm() && s.shared.allList(d.section)
-		if size.Bytes <= s.smallSection || !isSearchable || !o.Selects(section) {
+		if isSearchable := form == d.section.valueForm() && s.shared.allList(d.section); size.Bytes <= s.smallSection || !isSearchable {
 			return false, nil
 		}
-		err := s.shared.complete(section, d.section, first)
-		if err == nil {
-			o.Section(section)
+		section := d.section.describe(size)
+		if err := s.shared.addSample(section, d.section); err != nil || !o.Selects(section) {
+			return false, err
 		}
-		return true, err
+		prefix, from := d.section.prefix(), string(first.key)+"\x00"
+		section.NewReader = func() spill.Reader { return s.shared.newReader(prefix, form, from[len(prefix):]) }
+		o.Section(section)
+		return true, nil
 	})
 }
 
@@ -112,7 +113,7 @@ func (s *sharedTables) sizeOf(prefix []byte) (sum sectionSize) {
 	return sum
 }
 
-// describe returns the section without its first entry, for a spill.Selector.
+// describe returns the section without its first entry.
 func (s *sectionID) describe(size sectionSize) *spill.Section {
 	return &spill.Section{
 		Component: s.component, State: s.state, Format: s.format, Table: s.table, HasOldSpellings: size.HasOldSpellings,
@@ -120,12 +121,8 @@ func (s *sectionID) describe(size sectionSize) *spill.Section {
 	}
 }
 
-// complete gives a result of describe its sample and its reader.
-func (s *sharedTables) complete(section *spill.Section, id sectionID, first *entry) error {
-	prefix, from := id.prefix(), string(first.key)+"\x00"
-	form := id.valueForm()
-	section.NewReader = func() spill.Reader { return s.newReader(prefix, form, from[len(prefix):]) }
-
+// addSample gives a result of describe its sample.
+func (s *sharedTables) addSample(section *spill.Section, id sectionID) error {
 	id.space = sampleSpace
 	samplePrefix, m := id.prefix(), mergeTables(s.tables)
 	withReplaced := s.sizeOf(samplePrefix).Values
@@ -135,8 +132,9 @@ func (s *sharedTables) complete(section *spill.Section, id sectionID, first *ent
 		hash, isOfSection := bytes.CutPrefix(e.key, samplePrefix)
 		isInSample := isOfSection && len(hash) == 8 && bits.LeadingZeros64(binary.BigEndian.Uint64(hash)) >= section.SampleZeros
 		if isInSample && !e.isDelete {
-			size, _ := binary.Uvarint(e.value) // it is only for statistics
-			section.Sample = append(section.Sample, spill.Sampled{Hash: binary.BigEndian.Uint64(hash), Size: int(size)})
+			size, n := binary.Uvarint(e.value) // they are only for estimates
+			written, _ := binary.Varint(e.value[max(n, 0):])
+			section.Sample = append(section.Sample, spill.Sampled{Hash: binary.BigEndian.Uint64(hash), Size: int(size), Written: written})
 		}
 		return isInSample
 	})

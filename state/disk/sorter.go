@@ -129,7 +129,7 @@ func (s *sorter) sample(id sectionID, c *state.Change, key []byte) {
 		return
 	}
 	if s.value = s.value[:0]; c.Value != nil {
-		s.value = binary.AppendUvarint(s.value, uint64(len(key)+len(c.Value)))
+		s.value = binary.AppendVarint(binary.AppendUvarint(s.value, uint64(len(key)+len(c.Value))), c.Written)
 	}
 	id.space = sampleSpace
 	s.put(id, binary.BigEndian.AppendUint64(nil, hash), 0)

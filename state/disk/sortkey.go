@@ -22,7 +22,7 @@ import (
 //
 // A value is the time of writing as a varint, plainValue or decodedValue, and the JSON text or the bytes of its string in base64.
 //
-// A sample has an entry for some keys of a section. Its key is their spill.SampleHash, and its value their size as uvarint.
+// A sample has an entry for some keys of a section. Its key is their spill.SampleHash, and its value their size as uvarint, followed by their time of writing as varint.
 
 const (
 	valueSpace  = 1

@@ -2,9 +2,12 @@ package launch
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/keys"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/value/collection"
@@ -12,6 +15,9 @@ import (
 )
 
 // This file says which state can stay in the files of a Sectioned store.
+
+// mostExpired is the share of a state that may have expired in the files. Above it a start loads the state, which deletes those values.
+const mostExpired = 0.25
 
 // ReadsInPlace reports whether a plan has such a state.
 func ReadsInPlace(p *plan.Plan) bool {
@@ -22,6 +28,9 @@ func ReadsInPlace(p *plan.Plan) bool {
 func readsSection(c *plan.Component, s *spill.Section) bool {
 	kind, name := declarationOf(s)
 	if !slices.Contains(statesInPlace(c), name) {
+		return false
+	}
+	if ttl := timeToLive(c, name); ttl > 0 && s.ShareWrittenBy(time.Now().Add(-ttl).UnixMilli()) > mostExpired {
 		return false
 	}
 	if name != "" {
@@ -39,24 +48,30 @@ func declarationOf(s *spill.Section) (kind collection.Kind, name string) {
 	return kind, cmp.Or(name, s.State)
 }
 
-// statesInPlace returns the states that a component can read in place: "" for that of a built-in bolt, and the declared ones without a time
-// to live. c may be nil.
-func statesInPlace(c *plan.Component) (names []string) {
+// timeToLive returns how long after its writing a value of a state expires; 0: it does not, or its bolt deletes it.
+func timeToLive(c *plan.Component, name string) time.Duration {
+	if isBuiltin(c, "dedupe") {
+		within, _, _ := gstorm.Config(c.Implementation.Options).Seconds("within") // it was validated
+		return cmp.Or(within, keys.RememberedSeconds*time.Second)
+	}
+	declared, _ := c.Config[gstorm.States].(map[string]any)
+	settings, _ := declared[name].(map[string]any)
+	ttl, _, _ := gstorm.Config(settings).Seconds("ttl") // it was validated
+	return ttl
+}
+
+// statesInPlace returns the states that a component can read in place: "" for that of a built-in bolt, or the declared ones. c may be nil.
+func statesInPlace(c *plan.Component) []string {
 	if c == nil || c.Kind != gstorm.BoltKind {
 		return nil
 	}
 	isRunningCount := isBuiltin(c, "count") && c.Implementation.Options["every"] == nil // otherwise a start has to find the counts that are due
-	isRestorer := c.IsStatefulQuery() || isRunningCount || isStoredView(c)
+	isRestorer := c.IsStatefulQuery() || isRunningCount || isStoredView(c) || isBuiltin(c, "dedupe")
 	if concurrency, _, _ := c.Config.Int(gstorm.Concurrency); isRestorer && concurrency <= 1 { // it was validated
 		return []string{""}
 	}
 	declared, _ := c.Config[gstorm.States].(map[string]any)
-	for name, options := range declared {
-		if settings, _ := options.(map[string]any); settings["ttl"] == nil {
-			names = append(names, name)
-		}
-	}
-	return names
+	return slices.Collect(maps.Keys(declared))
 }
 
 // isStoredView reports whether a component is a materialized view whose task needs none of its rows, because it writes no file.
