@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -188,7 +189,21 @@ func (r readable) ReadAt(_ context.Context, to []byte, at int64) error {
 	if n, err := r.in.ReadAt(to, at); n < len(to) {
 		return short(err)
 	}
+	if len(to) > largeBlock && !hasBlockChecksum(to) {
+		return errRecord
+	}
 	return nil
+}
+
+// largeBlock is the size above which a read is that of one block with a large value. If the checksum of a block is wrong, Pebble computes it again
+// with each of 300,000 bits flipped, which takes minutes for a megabyte. So these blocks are checked before Pebble gets them.
+const largeBlock = 16 << 10
+
+// hasBlockChecksum reports whether a block ends with the CRC-32C of its other bytes, masked as in Pebble's package internal/crc.
+func hasBlockChecksum(block []byte) bool {
+	const maskRotation, maskDelta = -15, 0xa282ead8
+	end := len(block) - crc32.Size
+	return bits.RotateLeft32(crc32.Checksum(block[:end], castagnoli), maskRotation)+maskDelta == binary.LittleEndian.Uint32(block[end:])
 }
 
 func (r readable) Close() error { return nil }

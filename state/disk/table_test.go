@@ -347,3 +347,21 @@ func TestManyDeletesShrinkTheTables(t *testing.T) {
 		t.Errorf("%d values are in the tables %v: %v", len(values), tables, err)
 	}
 }
+
+// Pebble would search a large block for a flipped bit for many minutes.
+func TestDamageInALargeValueIsFound(t *testing.T) {
+	dir, _ := sortedDirectory(t, []state.Change{put(`["u1"]`, strings.Repeat("7", 8<<20))})
+	if _, err := Verify(dir); err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.OpenFile(filepath.Join(dir, "0-1.table"), os.O_WRONLY, 0)
+	if err == nil {
+		_, err = file.WriteAt(make([]byte, 64), 4<<20)
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Verify(dir); !errors.As(err, new(*DamagedError)) {
+		t.Errorf("the error is %v", err)
+	}
+}

@@ -40,5 +40,6 @@ func (h *Header) Notice() string {
 
 // SinksWarning says that a return to a savepoint leaves the targets of sinks as they are. rebuild is the command that corrects one.
 func SinksWarning(rebuild string) string {
-	return "warning: the sinks are not rolled back. If a later version has rebuilt or corrected one, it has the rows of that version until you run " + rebuild
+	return "warning: the sinks are not rolled back. If a later version has rebuilt or corrected one, it has the rows of that version until you run " + rebuild +
+		". A table can also keep a row that was written after the savepoint and that the replay passes over: gstorm verify finds it"
 }

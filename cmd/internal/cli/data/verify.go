@@ -85,7 +85,8 @@ func verifyDirectory(dir string) (*verdict, error) {
 }
 
 // repeats says what going back to an earlier checkpoint means.
-const repeats = "sources with offsets read again from there, sinks write the results since then again, and what sources without offsets have delivered since is lost"
+const repeats = "sources with offsets read again from there, sinks write the results since then again, and what sources without offsets have delivered since is lost. " +
+	"A table can keep a row of those checkpoints that the replay passes over, so check it with gstorm verify after that run"
 
 func (v *verdict) describe(dir string) string {
 	var lines []string

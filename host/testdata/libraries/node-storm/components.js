@@ -14,6 +14,13 @@ function once(name) {
   }
 }
 
+// Ends the process with an exception. One that a handler throws is caught by pipe in newer versions of Node.js, and node-storm drops it.
+function crash(message) {
+  process.nextTick(() => {
+    throw new Error(message);
+  });
+}
+
 function lines() {
   let todo;
   const pending = new Map();
@@ -74,7 +81,7 @@ const orders = {
   print: (out, data, value) => console.log(value),
   throw: (out, data, value) => {
     if (once('throw')) {
-      throw new Error(value);
+      crash(value);
     }
   },
   leave: () => {
@@ -107,7 +114,7 @@ function faulty() {
     } else if (secondLife) {
       process.exit(0);
     } else {
-      throw new Error('end of the first life');
+      crash('end of the first life');
     }
   }).declareOutputFields(['life']);
 }
