@@ -17,6 +17,8 @@ const (
 	bulkShare = 8
 	// BulkPortion is the number of entries that are loaded together.
 	BulkPortion = 256
+	// largeRow is for how many bytes an entry counts as one more, so that a portion of large ones stays within the memory budget.
+	largeRow = 4 << 10
 )
 
 // Share is a task's part of a Section.
@@ -86,11 +88,11 @@ func (u *Unread) Load(from, end string, most int) (next string, err error) {
 		if isLowest && !isUnread {
 			return true
 		}
-		if hasStopped = passed == most || end != "" && box.View(e.Key) >= end; hasStopped {
+		if hasStopped = passed >= most || end != "" && box.View(e.Key) >= end; hasStopped {
 			next = string(e.Key)
 			return false
 		}
-		if passed++; isUnread {
+		if passed += 1 + len(e.Row)/largeRow; isUnread {
 			u.hand(e, false)
 		}
 		return true

@@ -10,6 +10,8 @@
 // The file "committed" has the number of the last commit, and is synced after the log. An invalid end of a log is a torn write only if it
 // comes after that commit; otherwise it is damage. Earlier versions ignore the file, and Open adds it to their directories.
 //
+// Tables never change, so copies of a directory share them (table_files.go, copy_files.go).
+//
 // The directory of a savepoint shares these files with that of its topology, and has a file N.end: only the commits up to N count (Link).
 //
 // Each base and log begins with the line "gstorm-state 1" and a line with the name of the topology. The number is the format: it becomes 2 before

@@ -314,14 +314,14 @@ func (m *Mirror) compact() {
 
 // replaceRecords uploads the new tables of the directory, or a base when the records have outgrown what precedes them.
 func (m *Mirror) replaceRecords() error {
-	h, sorted := m.owner.known.Load(), m.sortedUpTo()
-	if sorted > h.compactedUpTo() && !m.OnTrial() {
+	h := m.owner.known.Load()
+	if m.hasNewTables(h) {
 		return m.storeTables()
 	}
 	base, records := h.sizes()
 	listed := listedLog * m.owner.listed.Load() // a base or table also saves each write of head the list of logs
 	limit := max(base, smallLogs)
-	if store := m.taken.Load(); store != nil && sorted > 0 {
+	if store := m.taken.Load(); store != nil && m.sortedUpTo() > 0 {
 		if records > max(base, sortedLogs) || listed > smallLogs || len(h.Logs) >= mostLogs/2 {
 			store.SortSoon()
 		}

@@ -22,13 +22,18 @@ func (h *head) tableWith(s disk.Span) (table object, has bool) {
 	return object{}, false
 }
 
-// storeTables replaces the base, tables and logs in the bucket by the tables of the directory, if these reach further. A run on trial leaves the
-// format as it is, because the former version may have to take the state back.
+// hasNewTables reports whether the tables of the directory reach further than the base or tables of a head, and may replace these. A run that is on
+// trial, or has stored no checkpoint, leaves the format as it is, because the former version may have to take the state back.
+func (m *Mirror) hasNewTables(h *head) bool {
+	return m.advanced() && !m.OnTrial() && m.sortedUpTo() > h.compactedUpTo()
+}
+
+// storeTables replaces the base, tables and logs in the bucket by the new tables of the directory.
 func (m *Mirror) storeTables() error {
 	m.storingTables.Lock()
 	defer m.storingTables.Unlock()
 	known := m.owner.known.Load()
-	if m.OnTrial() || m.sortedUpTo() <= known.compactedUpTo() {
+	if !m.hasNewTables(known) {
 		return nil
 	}
 	var tables []object

@@ -116,7 +116,14 @@ func TestOnlyAHeadWithTablesNeedsANewVersion(t *testing.T) {
 		r := mustStart(t, objects)
 		r.must(r.put("first", "1"))
 		r.must(r.rebase())
+		r.must(r.put("padding", strings.Repeat("1", 4<<20)))
 		r.must(r.Close())
+		refused := mustStart(t, objects) // it stores no checkpoint
+		_, err := refused.store.LoadSections(disk.InPlace{}, func(*state.Change) error { return nil })
+		if refused.store.SortLast(); err != nil || !refused.store.HasTables() {
+			t.Fatalf("the directory has no tables: %v", err)
+		}
+		refused.must(refused.Close())
 		if h, _, err := readHead(t.Context(), objects); err != nil || h.Format != 1 {
 			t.Fatalf("without tables, head is %+v: %v", h, err)
 		}
@@ -124,7 +131,7 @@ func TestOnlyAHeadWithTablesNeedsANewVersion(t *testing.T) {
 		if h, _, err := readHead(t.Context(), objects); err != nil || h.Format != 2 || h.Base != nil {
 			t.Fatalf("with tables, head is %+v: %v", h, err)
 		}
-		if found := scheduledRun(t, objects, "", "third"); len(found) != 2 || found["first"] != "1" {
+		if found := scheduledRun(t, objects, "", "third"); len(found) != 3 || found["first"] != "1" {
 			t.Errorf("the tables have the keys %q", slices.Sorted(maps.Keys(found)))
 		}
 	})
