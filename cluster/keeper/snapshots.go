@@ -19,7 +19,7 @@ const (
 )
 
 // Snapshot links the last commit of a topology into a directory for disk.OpenSnapshot, and returns its path. The error is ErrNotHere if this
-// node does not have that commit in sorted files, or the topology has a bucket, which may still lack it.
+// node does not have that commit in sorted files. A bucket gets the commit first, because the reader's sinks write what it has.
 func (k *Keeper) Snapshot(ctx context.Context, topology string) (dir string, err error) {
 	h, err := k.of(topology)
 	if err != nil {
@@ -32,8 +32,13 @@ func (k *Keeper) Snapshot(ctx context.Context, topology string) (dir string, err
 	if err != nil {
 		return "", err
 	}
-	if !isSorted || kept.Bucket != nil {
+	if !isSorted {
 		return "", ErrNotHere
+	}
+	if kept.Bucket != nil {
+		if err := k.options.Publish(ctx, topology, kept.Bucket, kept.Number); err != nil {
+			return "", err
+		}
 	}
 	if err := os.MkdirAll(k.temporary(), 0o700); err != nil {
 		return "", err

@@ -58,7 +58,7 @@ func (w *worker) state(ctx context.Context, t *fsm.Topology, p *plan.Plan, tasks
 	}
 	c := &commits{ctx: ctx, client: w.client, topology: t.ID, own: selection.Of(p, tasks)}
 	isOnlyWorker := len(t.Placement.Workers) == 1 // each of several would have to pass over the keys of the others
-	if c.sorts = isOnlyWorker && !w.hasBucket() && launch.ReadsInPlace(p); c.sorts && s.Kept.Number > 0 {
+	if c.sorts = isOnlyWorker && launch.ReadsInPlace(p); c.sorts && s.Kept.Number > 0 {
 		return w.withSnapshot(limited, c), nil
 	}
 	return c, nil

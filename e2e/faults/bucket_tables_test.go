@@ -7,7 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
+
+	"github.com/gstorm/gstorm/internal/testkit/harness"
 )
 
 const spentJob = `CREATE TABLE usage (account STRING, cents BIGINT) WITH ('connector' = 'filesystem', 'path' = '*.json');
@@ -53,5 +56,26 @@ func TestScheduledRunsReadABucketInPlace(t *testing.T) {
 		if want := fmt.Sprintf(`[%q,%d]`, account(n), cents); !strings.Contains(rows, want) {
 			t.Errorf("the view lacks %s", want)
 		}
+	}
+}
+
+// TestAClusterWithABucketReadsInPlace: the worker's successor reads the sorted replica, and no count is lost or repeated.
+func TestAClusterWithABucketReadsInPlace(t *testing.T) {
+	harness.Slow(t, "a quarter of a minute")
+	l := newLedger(t, 1)
+	l.submit()
+	agent := l.cluster.Agents[0]
+	isSorted := func() bool {
+		tables, _ := filepath.Glob(filepath.Join(agent.Data, "state", "counts-*[0-9]", "*.table"))
+		return tables != nil
+	}
+	for !isSorted() {
+		l.add(1000, 10_000)
+		l.written()
+	}
+	l.must(syscall.Kill(agent.Workers()[0], syscall.SIGKILL))
+	l.continues()
+	if log := l.cluster.Must("logs", "counts", "-n", "1000"); !strings.Contains(log, "the state is read in place") {
+		t.Errorf("the log is %s", log)
 	}
 }

@@ -210,6 +210,11 @@ func TestTheObjectsOfARelease(t *testing.T) {
 		want["new"] = strings.Repeat("1", 2*mostMerged)
 		r.must(errors.Join(r.put("new", want["new"]), r.Close()))
 	}
+	scheduledRun(t, objects, "", "sorted")
+	got := scheduledRun(t, objects, "", "last")
+	if delete(got, "sorted"); !maps.Equal(got, want) {
+		t.Errorf("as tables, the objects have the keys %q", slices.Sorted(maps.Keys(got)))
+	}
 }
 
 // TestALostHeadIsNoticed: a small state has all its checkpoints in head.
