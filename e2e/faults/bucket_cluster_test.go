@@ -11,7 +11,6 @@ import (
 )
 
 // TestClusterStateInABucket: each row counts once when the setting is turned on and off, through an outage, a killed node and the loss of all disks.
-// Some counted rows are overwritten, so a topology that had lost its state could not count them again.
 func TestClusterStateInABucket(t *testing.T) {
 	first := harness.PrepareCluster(t, 3)
 	b := newBucketRuns(t)
@@ -72,11 +71,10 @@ func TestClusterStateInABucket(t *testing.T) {
 			first.Kill(i)
 		}
 	}
-	_, err = file.WriteAt([]byte(strings.Repeat("{\"x\":1}\n", 10)), int64((rows-2000)*len(row)))
-	b.must(err)
 	add()
 	second.Must("submit", job)
 	counted(second)
+	second.Until("it has read only the new rows", func() bool { return second.Status("counts").Stats.Trees.Emitted == 1000 })
 
 	restart := func(flags []string, bucket string) {
 		second.Terminate(0)
