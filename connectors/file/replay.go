@@ -116,7 +116,9 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	for _, p := range lost {
 		if i := slices.IndexFunc(others, func(e *entry) bool { return p.mayBeEditedTo(e, r.limits) }); i >= 0 {
 			others, extent.IsEdited, extent.Latest = slices.Delete(others, i, i+1), true, max(extent.Latest, p.Latest)
-			p.noteEditIn(&extent)
+			if isOneOfUploads := len(r.past) > 1; isOneOfUploads { // a single file, such as one of prices, also concerns later rows
+				p.noteEditIn(&extent)
+			}
 		} else {
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
 		}
