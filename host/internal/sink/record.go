@@ -103,7 +103,7 @@ To continue, either:
   - put back the newest data of the target: nothing is repeated or skipped
   - for tables with a key, compute the rows again from the history: start with --rebuild NAME --write for each sink, and with --set gstorm.rebuild.id=TEXT if the last run had these flags. gstorm verify shows what differs
   - for a copy of captured tables, start with --resnapshot TABLE for each table of its spout. Add the flags above for the other sinks
-  - for totals of a query whose history is gone, start with --reset-state SINK, where SINK is the id above: the query writes its stored result again
+  - for totals whose history is gone, start with --reset-state SINK, where SINK is the id above: SQL or a flow's table writes its stored result again. Windows and persistent_aggregate can't
   - start from an earlier savepoint, or without state: all sinks write again the results of the input since then, as far as the sources replay it. Totals whose input has partly expired are overwritten with those of the rest
   - start from a savepoint of this checkpoint: nothing is repeated, and what the target has lost stays missing` + fromSavepoint
 }

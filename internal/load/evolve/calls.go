@@ -177,6 +177,15 @@ func (d *part) isDeclaredFunction() bool {
 // EditedSteps returns the bolts of the version with a function whose source text is another one than in the last run. Other edits of code go unnoticed.
 func (p *Plan) EditedSteps() []string { return p.editedSteps }
 
+// keepEditMarks gives part.EditedAt to each successor that keeps its state.
+func (d *deciding) keepEditMarks() {
+	for o, n := range d.next {
+		if d.clearing(ref{component: o.ID}) == nil {
+			n.EditedAt = o.EditedAt
+		}
+	}
+}
+
 // warnOfEditedSteps names a bolt whose function was edited or removed, if state after it keeps the results of the former code.
 func (d *deciding) warnOfEditedSteps(o *part) {
 	n := d.next[o]
@@ -190,11 +199,16 @@ func (d *deciding) warnOfEditedSteps(o *part) {
 	var mixing []string
 	for _, stored := range d.stored {
 		next := d.next[stored]
-		if next == nil || next.Kind == sinkKind || !next.stateful() || d.clearing(ref{component: stored.ID}) != nil {
+		keepsState := next != nil && next.Kind != sinkKind && next.stateful() && d.clearing(ref{component: stored.ID}) == nil
+		if !keepsState {
 			continue
 		}
-		if next == n || d.version.LeadsTo(n.ID, func(c *plan.Component) bool { return c.ID == next.ID }) {
-			mixing = append(mixing, next.ID)
+		if followsEdit := next == n || d.version.LeadsTo(n.ID, func(c *plan.Component) bool { return c.ID == next.ID }); !followsEdit {
+			continue
+		}
+		mixing = append(mixing, next.ID)
+		if held := d.inv.components[stored.ID]; held != nil && held.watermark != nil {
+			next.EditedAt = held.watermark
 		}
 	}
 	if mixing != nil {

@@ -58,6 +58,7 @@ func decide(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*Plan, []*pa
 		}
 	}
 	d.clearViews()
+	d.keepEditMarks()
 	for _, o := range d.stored {
 		d.decidePart(o)
 		d.decideResetTable(o)

@@ -103,6 +103,8 @@ type part struct {
 	Code []string `json:"code,omitempty"`
 	// Steps has the sorted digests of the functions among its fused steps, as far as they are known. They only serve a warning.
 	Steps []string `json:"steps,omitempty"`
+	// EditedAt is its watermark at the last edit of such a function before it, whose results its state has kept; nil: there was none.
+	EditedAt *int64 `json:"edited_at,omitempty"`
 	// Arguments are the fields that such a function gets.
 	Arguments []string `json:"arguments,omitempty"`
 

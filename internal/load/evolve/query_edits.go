@@ -92,6 +92,9 @@ func (d *deciding) queryEdit(o, n *part) *difference {
 	} else if u.Retyped != nil { // its target would get null in place of their values
 		return &difference{differs.what, false}
 	}
+	if sink := d.rewrittenSink(n); sink != nil {
+		d.upgrade(o, n).Floor = sink.Floor
+	}
 	why, readable := d.upgrade(o, n).PlanTarget(d.hasNewTarget(o, n), o.Expired)
 	if why == "" && d.mayKeepObsoleteRows(o, n) {
 		why = "its result has changed, and its new target may be the former one, which would keep obsolete rows"

@@ -58,14 +58,20 @@ func (g *gaps) noteEdit(extent history.Extent) {
 }
 
 // doubtSkippedEdit asks for consent if the range of an output begins after the rows of a corrected file. The reset would forget that they were edited.
+// An offset lacks the time of a file's first row, so any other range gets a warning.
 func (p *Plan) doubtSkippedEdit(missing gaps) {
+	if missing.edited == "" || p.since == "" {
+		return
+	}
 	var skipping []string
 	for _, exit := range p.rebuild.Exits {
-		if r := exit.Range; missing.edited != "" && p.since != "" && r != nil && r.Begun > missing.editedUntil {
+		if exit.Range != nil && exit.Range.Begun > missing.editedUntil {
 			skipping = append(skipping, plan.ShortName(exit.To))
 		}
 	}
 	if skipping == nil {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s was corrected. If a corrected row is from before --since, its results stay as they are, and no later run says so: "+
+			"then rebuild again, with a --since before that row", missing.edited))
 		return
 	}
 	advice := "Choose an earlier --since"
@@ -164,6 +170,9 @@ func (p *Plan) guardAgainst(missing gaps) {
 	advice := ""
 	doubtfulUntil := max(cutAt, missing.until, missing.written)
 	allHaveTimes := !slices.ContainsFunc(p.results, func(r result) bool { return r.time == nil || r.isTotal })
+	if isAfterGaps {
+		p.doubtOpenFirstRows(cause, missing)
+	}
 	switch {
 	case isAfterGaps && missing.end() > 0:
 		p.Warnings = append(p.Warnings, cause+". That part ends before the range")
@@ -205,6 +214,27 @@ func (p *Plan) guardAgainst(missing gaps) {
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})
 	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" && !skipsEdit {
 		p.Refusals[len(p.Refusals)-1] += ", which can replace a whole row with a part. It is safer to use that --since"
+	}
+}
+
+// doubtOpenFirstRows asks for consent if the first rows of a range may lack input, and are still open. Skipping them would not protect them,
+// because the next input replaces them with what the new state has.
+func (p *Plan) doubtOpenFirstRows(cause string, missing gaps) {
+	for _, r := range p.results {
+		exit := p.rebuild.UpsertingExit(r.output)
+		if p.rebuild.Compares || !r.hasState || !exit.Range.SkipsEarliest {
+			continue
+		}
+		wasWrittenEarlier := missing.written > 0 && !exit.Range.IsNearGap // guardAgainst has compared that time with the range
+		if wasWrittenEarlier || !exit.Range.BeginsWith(missing.present) {
+			continue
+		}
+		uncertainty := "its source can't tell whether that part has input of them"
+		if exit.Range.IsNearGap {
+			uncertainty = fmt.Sprintf("in some time zones they begin before that part ends, at %s", time.UnixMilli(missing.until).UTC().Format(time.RFC3339))
+		}
+		p.doubt(consent.Doubt{Reason: consent.Gaps, Text: fmt.Sprintf("%s. The first rows of the range of %s are still open, and %s. "+
+			"If they lack input, restore it, or wait until they have closed. If you know that they are whole, the rebuild can write them", cause, plan.ShortName(r.output), uncertainty)})
 	}
 }
 
@@ -330,7 +360,7 @@ func (g gaps) differenceAdvice() string {
 	if g.edited == "" {
 		return ""
 	}
-	return fmt.Sprintf(". If that input is gone for good, put the former version of %s back, upload the difference as a file with a new name, and run without these flags", g.edited)
+	return fmt.Sprintf(". If that input is gone for good, and the totals are sums, put the former version of %s back, upload the difference as a file with a new name, and run without these flags", g.edited)
 }
 
 func (p *Plan) doubtTotals(missing gaps) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/consent"
-	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/secrets"
 	"github.com/gstorm/gstorm/internal/model/timerange"
@@ -161,37 +160,6 @@ func (r *rebuilding) rowKeepers(id string, isAggregated bool) map[string]string 
 		}
 	}
 	return keepers
-}
-
-// OpenRows returns the first rows of an output whose windows are still open; nil: it has none, or they are not known. It is for plans of Recompute.
-func (p *Plan) OpenRows(output string) *history.Bound { return p.openRows[output] }
-
-// HasPartialWindows reports whether an output has open windows that began before their step was added or reset. It is for plans of Recompute.
-func (p *Plan) HasPartialWindows(output string) bool { return slices.Contains(p.partlyFilled, output) }
-
-// noteOpenRows sets the results of OpenRows and HasPartialWindows for an exit. It follows addWatermark.
-func (r *rebuilding) noteOpenRows(exit plan.Exit) {
-	if exit.Range == nil || !r.afterWindows(exit.From) {
-		return
-	}
-	for _, id := range r.upstream(exit.From) { // the last windows come first
-		window := r.traitsOf(id).Window
-		if n := r.part(id); n.Kind == "window" {
-			window = periodOf(n.of.Implementation.Options)
-		}
-		watermark, isKnown := r.spec.Watermarks[id]
-		if window == (timerange.Period{}) {
-			continue
-		}
-		if isKnown && watermark != plan.EndOfInput && watermark != plan.NoWatermark {
-			r.openRows[exit.To] = exit.Range.FirstOpen(window, watermark)
-			firstOpen := func(at int64) string { return timerange.Column{Zone: exit.Range.Zone}.FirstOpen(window, at).Value }
-			if missed := r.stored(id).missed; missed != nil && !IsEarlier(firstOpen(*missed), firstOpen(watermark)) {
-				r.partlyFilled = append(r.partlyFilled, exit.To)
-			}
-		}
-		return
-	}
 }
 
 // isComputedByCode reports whether a field of a component is first emitted by the user's code.

@@ -209,6 +209,15 @@ func (p *Plan) HasEditedFile() bool { return p.hasEditedFile }
 // UndatedGaps returns what is gone of the history, if only --since says that it is before the range; otherwise "". It follows Survey.
 func (p *Plan) UndatedGaps() string { return p.undatedGaps }
 
+// MaySkipFirstRows reports whether an output does not get the earliest rows of its range unless the history has earlier ones. It follows Survey.
+func (p *Plan) MaySkipFirstRows(output string) bool {
+	if p.rebuild == nil {
+		return false
+	}
+	exit := p.rebuild.UpsertingExit(output)
+	return exit != nil && exit.Range != nil && exit.Range.SkipsEarliest
+}
+
 // ReachesBeforeRange reports whether a row of an output also covers input from before --since, as that of a month or an all-time total does.
 func (p *Plan) ReachesBeforeRange(output string) bool {
 	return p.since != "" && slices.ContainsFunc(p.rebuild.Exits, func(e plan.Exit) bool {
@@ -316,6 +325,7 @@ type rebuildPlan struct {
 	withoutInput  []string // see HasHadNoInput
 	siblings      []string // see warnOfSiblings
 	partlyFilled  []string // see HasPartialWindows
+	withEdits     []string // see HasEditedWindows
 	floorWarnings []string // see FloorWarnings
 	undatedGaps   string   // see UndatedGaps
 	hasGaps       bool     // see HasGaps

@@ -8,12 +8,14 @@ import (
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/consent"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/value/rowkind"
 )
 
 // A sink that is continued has the former version's results up to the watermark of the cut, and the new version's after it. This file finds
-// the edits that move a result across that watermark.
+// the edits that move a result across that watermark, and the windows that are still open at it.
 
 // checkTiming names an output that could miss or repeat results at the cut.
 func (r *rebuilding) checkTiming(out plan.Edge) {
@@ -114,5 +116,43 @@ func (r *rebuilding) warnOfFlushedWindows() {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s no longer corrects its results, so those that it has emitted when its input ended can stay beside new ones: "+
 				"restore its allowed lateness, or add %s --write", c.ID, rebuildChoice(r.version.RebuildName(c.ID))))
 		}
+	}
+}
+
+// OpenRows returns the first rows of an output whose windows are still open; nil: it has none, or they are not known. It is for plans of Recompute.
+func (p *Plan) OpenRows(output string) *history.Bound { return p.openRows[output] }
+
+// HasPartialWindows reports whether an output has open windows that began before their step was added or reset. It is for plans of Recompute.
+func (p *Plan) HasPartialWindows(output string) bool { return slices.Contains(p.partlyFilled, output) }
+
+// HasEditedWindows reports whether an output has open windows that began before an earlier run had an edited function. It is for plans of Recompute.
+func (p *Plan) HasEditedWindows(output string) bool { return slices.Contains(p.withEdits, output) }
+
+// noteOpenRows sets the results of OpenRows, HasPartialWindows and HasEditedWindows for an exit. It follows addWatermark.
+func (r *rebuilding) noteOpenRows(exit plan.Exit) {
+	if exit.Range == nil || !r.afterWindows(exit.From) {
+		return
+	}
+	for _, id := range r.upstream(exit.From) { // the last windows come first
+		window := r.traitsOf(id).Window
+		if n := r.part(id); n.Kind == "window" {
+			window = periodOf(n.of.Implementation.Options)
+		}
+		watermark, isKnown := r.spec.Watermarks[id]
+		if window == (timerange.Period{}) {
+			continue
+		}
+		if isKnown && watermark != plan.EndOfInput && watermark != plan.NoWatermark {
+			r.openRows[exit.To] = exit.Range.FirstOpen(window, watermark)
+			firstOpen := func(at int64) string { return timerange.Column{Zone: exit.Range.Zone}.FirstOpen(window, at).Value }
+			wereOpenAt := func(at *int64) bool { return at != nil && !IsEarlier(firstOpen(*at), firstOpen(watermark)) }
+			if wereOpenAt(r.stored(id).missed) {
+				r.partlyFilled = append(r.partlyFilled, exit.To)
+			}
+			if former := r.former(id); former != nil && wereOpenAt(former.EditedAt) {
+				r.withEdits = append(r.withEdits, exit.To)
+			}
+		}
+		return
 	}
 }

@@ -108,16 +108,21 @@ func (d *deciding) isResetTable(o *part) bool {
 }
 
 // rewritesSink reports whether a query writes its stored result again, because its sink is reset.
-func (d *deciding) rewritesSink(query *part) bool {
+func (d *deciding) rewritesSink(query *part) bool { return d.rewrittenSink(query) != nil }
+
+// rewrittenSink returns the stored part of the sink for which rewritesSink holds; otherwise nil.
+func (d *deciding) rewrittenSink(query *part) *part {
 	if !storesResult(query) {
-		return false
+		return nil
 	}
 	sink := sinkOf(d.version, query.ID)
 	if sink == nil {
-		return false
+		return nil
 	}
-	stored := d.former[find(d.fresh, sink.ID)]
-	return stored != nil && d.isResetTable(stored)
+	if stored := d.former[find(d.fresh, sink.ID)]; stored != nil && d.isResetTable(stored) {
+		return stored
+	}
+	return nil
 }
 
 // decideResetTable lets a sink that gets its rows again start on a restored target, and warns if a reset gives it none.

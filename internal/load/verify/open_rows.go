@@ -26,7 +26,7 @@ func (v *verification) noteOpenWindows(output *Output) {
 	const stale = "its open windows, which %s: --rebuild %s computes them again"
 	followsEdit := slices.ContainsFunc(v.plan.EditedSteps(), func(step string) bool { return v.leadsTo(step, output.id) })
 	switch {
-	case followsEdit:
+	case followsEdit, v.plan.HasEditedWindows(output.id):
 		output.Skipped, output.hasStaleWindows = cmp.Or(output.Skipped, fmt.Sprintf(stale, "have the results of a function before its edit", output.Name)), true
 	case v.plan.HasPartialWindows(output.id):
 		output.Skipped, output.hasStaleWindows = cmp.Or(output.Skipped, fmt.Sprintf(stale, "lack the input from before their step was added or reset", output.Name)), true

@@ -129,10 +129,12 @@ func (v *verification) judge(p *evolve.Plan, output *Output) string {
 }
 
 // accepts reports whether the user has accepted a reason.
-func (v *verification) accepts(reason consent.Reason) bool {
+func (v *verification) accepts(reason consent.Reason) bool { return v.accepted().Has(reason) }
+
+func (v *verification) accepted() consent.Set {
 	reasons, _, _ := v.version.Config.Strings(gstorm.RebuildAccept)
 	accepted, _ := consent.Parse(reasons) // the plan has checked them
-	return accepted.Has(reason)
+	return accepted
 }
 
 // planFor returns the surveyed plan that compares some outputs.

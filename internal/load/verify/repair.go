@@ -281,6 +281,7 @@ func (v *verification) rebuild(outputs []*Output) {
 		v.addRepair("--since", since)
 	}
 	settings := v.keepEditedQueries(v.repairSettings(outputs), outputs[0])
+	settings[gstorm.RebuildAccept] = v.acceptedForRepair()
 	p := v.planWith(settings)
 	isStale := func(row evolve.Row) bool {
 		return row.Plan == evolve.IsContinued && slices.ContainsFunc(outputs, func(o *Output) bool { return o.id == row.State })
@@ -323,11 +324,12 @@ func (v *verification) rebuild(outputs []*Output) {
 	}
 	outputs[0].Notes = append(outputs[0].Notes, p.FloorWarnings()...)
 	for _, output := range outputs {
+		comparedParts := output.hasGaps && v.accepts(consent.Gaps)
 		switch {
-		case !output.hasGaps || !v.accepts(consent.Gaps) || v.report.IsRefused:
+		case !comparedParts || v.report.IsRefused || !p.MaySkipFirstRows(output.id):
 		case p.UndatedGaps() != "":
 			output.Notes = append(output.Notes, "the repair leaves the first rows of its range alone unless their input is known to be whole: if you know that, add "+consent.Gaps.Flag()+" to its command")
-		case !reasons.Has(consent.Gaps): // the input that is gone is known to end before the range
+		case !reasons.Has(consent.Gaps): // the gone input ends before the range, and the plan has no doubt that this flag would settle too
 			reasons = append(reasons, consent.Gaps)
 		}
 	}
@@ -337,6 +339,17 @@ func (v *verification) rebuild(outputs []*Output) {
 	if reasons != nil {
 		v.addRepair("--accept", reasons.String())
 	}
+}
+
+// acceptedForRepair returns the setting gstorm.RebuildAccept without the consent to compare what an incomplete history gives.
+func (v *verification) acceptedForRepair() []any {
+	reasons := []any{}
+	for _, reason := range v.accepted() {
+		if reason != consent.Gaps {
+			reasons = append(reasons, string(reason))
+		}
+	}
+	return reasons
 }
 
 // repairSince returns the --since of the repair of some outputs; "": it has none.

@@ -26,6 +26,14 @@ func (c Column) firstSafe(goneUntil int64) int64 {
 // IsWholeAfter reports whether no row of the range can have input up to a time.
 func (r *Range) IsWholeAfter(goneUntil int64) bool { return r.Begun >= r.firstSafe(goneUntil) }
 
+// BeginsWith reports whether the first rows of the range are the latest ones that can have input of a time.
+func (r *Range) BeginsWith(at int64) bool {
+	if isDay := r.Period == (Period{}) && r.IsDate; isDay {
+		return at < r.Begun+(24*time.Hour).Milliseconds()
+	}
+	return r.Period.begin(time.UnixMilli(at).In(r.location())).UnixMilli() <= r.Begun
+}
+
 // FirstAfter returns the earliest --since whose range begins after a time.
 func (c Column) FirstAfter(goneUntil int64) *history.Bound {
 	begun := c.Period.begin(time.UnixMilli(goneUntil).In(c.location())).UnixMilli()

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm/internal/model/timerange"
 	"github.com/gstorm/gstorm/internal/sql/logical"
 	"github.com/gstorm/gstorm/internal/sql/operator"
 	"github.com/gstorm/gstorm/internal/sql/planner"
+	"github.com/gstorm/gstorm/internal/sql/value"
 )
 
 // Version describes a bolt sql in a checkpoint.
@@ -155,6 +157,8 @@ type Upgrade struct {
 	Result logical.Result
 	// Corrects has the target get the difference between the results, and Fills all rows of the new one. PlanTarget sets them.
 	Corrects, Fills bool
+	// Floor is that of the sink, which Fills gives no row that it would refuse; nil: it has none.
+	Floor *timerange.Floor
 
 	format     string // see keeper.format; of the new keys
 	isView     bool
@@ -314,7 +318,15 @@ func (u *Upgrade) results(old, next *operator.Flow) (before, after []operator.Ch
 	if err != nil {
 		return nil, nil, fmt.Errorf("a row of the new result can't be computed: %w", err)
 	}
+	if u.Fills && u.Floor != nil {
+		after = slices.DeleteFunc(after, u.isBeforeFloor)
+	}
 	return before, after, nil
+}
+
+func (u *Upgrade) isBeforeFloor(c operator.Change) bool {
+	column := u.To.Plan.Column(u.Floor.Field)
+	return column >= 0 && u.Floor.Check(value.Export(c.Row[column])) != nil
 }
 
 // ConvertView calls put with a stored row of the query's materialized view in the new columns.
