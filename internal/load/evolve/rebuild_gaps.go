@@ -38,11 +38,14 @@ type gaps struct {
 	holeWritten int64  // history.Extent.HoleWritten, if until does not cover that part
 }
 
-// noteEarlierReset adds the files that a spout has lost at a reset.
-func (g *gaps) noteEarlierReset(spout *part) {
+// noteEarlierReset adds the files that a spout has lost at a reset. areRestored says that they are in its path again.
+func (g *gaps) noteEarlierReset(spout *part, areRestored bool) {
 	g.hasExpired = true
-	g.noteLost(spout.ID, fmt.Sprintf("the history of %s is incomplete: it was reset without some files that it had read (once they are restored, %s with a rebuild reads them)",
-		spout.ID, flag(Reset, spout.ID)), spout.Lost)
+	clause := "the history of %s is incomplete: it was reset without some files that it had read (once they are restored, %s with a rebuild reads them)"
+	if areRestored {
+		clause = "the files that %s lacked at its last reset are back, but only another reset makes them history: add %s, and rebuild all its results"
+	}
+	g.noteLost(spout.ID, fmt.Sprintf(clause, spout.ID, flag(Reset, spout.ID)), spout.Lost)
 }
 
 func (g *gaps) noteLost(spout, clause string, lost *history.LostFiles) {

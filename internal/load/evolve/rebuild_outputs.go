@@ -89,6 +89,7 @@ type result struct {
 	output        string
 	time          *timerange.Column // nil: its rows have none
 	firstWritten  string            // see timerange.Range.FirstWritten
+	isUnwritten   bool              // see Plan.HasWrittenNothing
 	boundsDeletes bool              // it can delete only the rows from a time on
 	isTotal       bool              // each of its rows can depend on input of any age
 	hasState      bool              // a row is computed from several events
@@ -133,6 +134,7 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 		found.hasOwnPeriod = aggregates && found.time.Period == timerange.Period{} && r.isComputedByCode(exit.From, found.time.Field)
 		isDatabase := to.of.Implementation.Options["upsert"] != nil
 		found.firstWritten = r.stored(exit.To).firstWritten(found.time.Field)
+		found.isUnwritten = isDatabase && r.stored(exit.To).hasWrittenNothing()
 		found.boundsDeletes = isDatabase || to.Kind == viewKind && slices.Contains(exit.Key, found.time.Field)
 	}
 	if found.time != nil && r.since != "" {

@@ -53,6 +53,12 @@ func (h *holdings) firstWritten(field string) string {
 	return all[field]
 }
 
+// hasWrittenNothing reports whether a sink whose rows have a time is known to have got none.
+func (h *holdings) hasWrittenNothing() bool {
+	hasRows := func(ofTask timerange.FirstWritten) bool { return ofTask == nil || len(ofTask) > 0 }
+	return !slices.ContainsFunc(h.written, hasRows)
+}
+
 // holdsNoWindow reports whether a bolt has stored nothing but its own watermark.
 func (h *holdings) holdsNoWindow() bool {
 	return cmp.Or(h.sizes[""], &size{}).values <= 1 && h.sizes[carriedState] == nil && h.sizes[timersState] == nil

@@ -72,7 +72,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.written = max(missing.written, extent.GoneWritten)
 		}
 		if hasLostFiles {
-			missing.noteEarlierReset(n)
+			missing.noteEarlierReset(n, areBack(s, spout, n.Lost))
 		}
 		if hasLostFiles || len(extent.Missing) > 0 { // another source, such as a file of prices, may have stood still for months
 			missing.present = max(missing.present, cmp.Or(extent.Latest, p.written))
@@ -104,6 +104,8 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		case row < 0 || !exit.Upserts:
 		case exit.View || exit.Prunes && s.Prunes(exit.To):
 			p.Rows[row].Details += "; " + describeDeletes(exit.Range)
+		case p.HasWrittenNothing(exit.To) && !p.accepted.Has(consent.Deletes):
+			p.Rows[row].Details += "; this job has written no row to it yet, so nothing in it is deleted without " + consent.Deletes.Flag()
 		case missing.clauses != nil && !p.accepted.Has(consent.Deletes):
 			p.Rows[row].Details += "; nothing in it is deleted"
 			p.Warnings = append(p.Warnings, fmt.Sprintf("%s keeps the rows that the result lacks, because their input may be gone: %s deletes them", exit.To, consent.Deletes.Flag()))
@@ -120,11 +122,20 @@ func (p *Plan) keepForeignRows() {
 		return
 	}
 	for _, r := range p.results {
-		if exit := p.rebuild.UpsertingExit(r.output); exit != nil && exit.Prunes && r.firstWritten != "" {
+		switch exit := p.rebuild.UpsertingExit(r.output); {
+		case exit == nil || !exit.Prunes:
+		case r.isUnwritten:
+			exit.Prunes = false
+		case r.firstWritten != "":
 			exit.Range = cmp.Or(exit.Range, &timerange.Range{Column: *r.time, From: timerange.Beginning})
 			exit.Range.FirstWritten = r.firstWritten
 		}
 	}
+}
+
+// HasWrittenNothing reports whether an output is a table of a database with times, to which this state has written no row.
+func (p *Plan) HasWrittenNothing(output string) bool {
+	return slices.ContainsFunc(p.results, func(r result) bool { return r.output == output && r.isUnwritten })
 }
 
 // describeDeletes returns a clause about the rows that a sink loses. r may be nil.

@@ -31,7 +31,7 @@ func (v *verification) withSameCode(differing []*Output) (others []*Output) {
 		case v.wouldLoseInput(output, differing), !output.hasStaleWindows && !suggestsEditedCode(differing) && v.wouldGetFloor(output, differing):
 			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
 		default:
-			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If that is unchanged, leave out --rebuild %s", output.Name))
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If neither that code nor any data that it reads has changed, leave out --rebuild %s", output.Name))
 			others = append(others, output)
 		}
 	}

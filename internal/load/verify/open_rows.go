@@ -42,7 +42,7 @@ func (v *verification) noteOpenWindows(output *Output) {
 // causesOfStaleWindows returns a clause for each change that would have left the open windows of an output wrong, and that no plan shows.
 func (v *verification) causesOfStaleWindows(output *Output) (causes []string) {
 	if slices.ContainsFunc(v.plan.Calls(), func(code string) bool { return v.leadsTo(code, output.id) }) {
-		causes = append(causes, "your code has changed")
+		causes = append(causes, "your code or its data has changed")
 	}
 	if v.joinedTables(output) != nil {
 		causes = append(causes, "a row of a joined table was backdated or corrected")

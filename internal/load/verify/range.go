@@ -24,6 +24,9 @@ const sinceAfterGap = "verify with a --since at least a day after the last row o
 // That time is only the beginning of the history if the table has no extra row after it. Otherwise it may be that of a single late row,
 // and the extra rows may be right ones from the days in between.
 func (v *verification) noteBeginning(o *Output, result history.Result) {
+	if v.hasOnlyForeignRows(o) {
+		o.Notes = append(o.Notes, "this state has written no row to it yet, so its extra rows were imported or stem from a lost state, and no repair deletes them"+v.wholeAdvice(o))
+	}
 	if isKnownWhole := v.accepts(consent.Deletes) && !o.hasGaps; result.Earliest == nil || isKnownWhole {
 		return
 	}
@@ -73,11 +76,18 @@ func (v *verification) hasOnlyOwnRows(o *Output) bool {
 	return !hasOlder && !slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.HasOlderRows })
 }
 
+// hasOnlyForeignRows reports whether a table that should be empty has rows of others, which the user wants to keep.
+func (v *verification) hasOnlyForeignRows(o *Output) bool {
+	hasResults := slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Missing+t.Different > 0 })
+	return v.plan.HasWrittenNothing(o.id) && o.Differs() && !hasResults && !v.accepts(consent.Deletes)
+}
+
 // deletesForeignRows reports whether the user wants the repair of an output to delete rows that are older than all which the job has written.
 func (v *verification) deletesForeignRows(o *Output) bool {
 	exit := v.exitWithRange(o)
 	reachesThem := exit != nil && exit.Range.ReachesForeignRows()
-	return reachesThem && v.accepts(consent.Deletes) && !o.hasGaps && !v.hasOnlyOwnRows(o)
+	hasForeignRows := reachesThem && !v.hasOnlyOwnRows(o) || v.plan.HasWrittenNothing(o.id) && o.Differs()
+	return hasForeignRows && v.accepts(consent.Deletes) && !o.hasGaps
 }
 
 // shareDoubtOfBeginning protects the other tables of a source if one has rows from before its history, as after a state was lost. Their first month,

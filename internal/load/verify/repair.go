@@ -71,8 +71,12 @@ func (v *verification) planRepair() {
 		default:
 			v.includeMovedRows(output)
 			v.keepGonePart(output)
-			if v.keepLastRange(output); v.differsOnlyEarlier(output) {
+			v.keepLastRange(output)
+			if v.differsOnlyEarlier(output) && !needsNewWindows {
 				output.Notes = append(output.Notes, "no repair is offered, because all its differences are before "+output.reliableFrom)
+				continue
+			}
+			if v.hasOnlyForeignRows(output) && !needsNewWindows {
 				continue
 			}
 			rebuilt = append(rebuilt, output)
