@@ -116,9 +116,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	for _, p := range lost {
 		if i := slices.IndexFunc(others, func(e *entry) bool { return p.mayBeEditedTo(e, r.limits) }); i >= 0 {
 			others, extent.IsEdited, extent.Latest = slices.Delete(others, i, i+1), true, max(extent.Latest, p.Latest)
-			if isOneOfUploads := len(r.past) > 1; isOneOfUploads { // a single file, such as one of prices, also concerns later rows
-				p.noteEditIn(&extent)
-			}
+			p.noteEditIn(&extent, len(r.past) > 1)
 		} else {
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)
 		}
@@ -153,8 +151,11 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 }
 
 // noteEditIn makes a file that was edited the extent's earliest one, if it is.
-func (p *pastFile) noteEditIn(extent *history.Extent) {
+func (p *pastFile) noteEditIn(extent *history.Extent, isOneOfUploads bool) {
 	until := cmp.Or(p.Latest, time.Unix(0, p.written()).UnixMilli())
+	if !isOneOfUploads { // a single file, such as one of prices, also concerns later rows
+		until = history.AnyTime
+	}
 	if until > 0 && (extent.Edited == "" || until < extent.EditedUntil) {
 		extent.Edited, extent.EditedUntil = p.Name, until
 	}

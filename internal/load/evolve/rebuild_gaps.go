@@ -73,8 +73,8 @@ func (p *Plan) doubtSkippedEdit(missing gaps) {
 		}
 	}
 	if skipping == nil {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("%s was corrected. If a corrected row is from before --since, its results stay as they are, and no later run says so: "+
-			"then rebuild again, with a --since before that row", missing.edited))
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s was corrected. If the correction concerns a time before --since, the results of that time stay as they are, and no later run says so: "+
+			"then rebuild again with an earlier --since, after you have restored any input that is gone", missing.edited))
 		return
 	}
 	advice := "Choose an earlier --since"
@@ -196,6 +196,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		if len(p.resetFiles) == 0 { // after a reset, a table that is left out counts its rows again
 			advice += ", or leave their table out of the rebuild"
 		}
+		advice += missing.differenceAdvice()
 	case canLimit && missing.until > 0:
 		p.safeSince = p.firstSince(missing.until)
 		advice = ". --since " + p.safeSince + ", or a later time, leaves the rows before it as they are"
@@ -204,6 +205,8 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ". --since " + p.safeSince + " leaves that row as it is"
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
+	case p.since != "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time == nil }):
+		advice = ". --since only applies to a table with a DATE or TIMESTAMP in its key, and not to days or months as text"
 	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
 		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
 	}
@@ -212,7 +215,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	if skipsEdit {
 		advice += fmt.Sprintf(". But that range lacks the corrected rows of %s: to get them, restore the input", missing.edited)
 	} else if p.safeSince != "" {
-		advice += p.ownPeriodAdvice() + p.nearGapAdvice(missing)
+		advice += p.ownPeriodAdvice() + p.nearGapAdvice(missing) + missing.earlierEditAdvice()
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})
 	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" && !skipsEdit {
@@ -276,12 +279,32 @@ func (p *Plan) takesSince() bool {
 func (p *Plan) beginAtSince(exit *plan.Exit) {
 	r := exit.Range
 	former := r.Rows(r.From)
+	if r.From < r.Asked {
+		p.cutPeriods = append(p.cutPeriods, cutPeriod{exit.To, r.Field, r.Bound(r.Begun).Value, r.After(r.Begun).Value})
+	}
 	r.From = max(r.From, r.Asked)
 	for i := range p.Rows {
 		if p.Rows[i].State == exit.To {
 			p.Rows[i].Details = strings.Replace(p.Rows[i].Details, former, r.Rows(r.From), 1)
 		}
 	}
+}
+
+// cutPeriod is a week or month that begins before --since, and that a rebuild leaves out because it may lack input.
+type cutPeriod struct {
+	output, field string
+	first, next   string // its value, and that of the period after it
+}
+
+// LeftOutPeriod describes the rows of an output that overlap the range, and are left out of it; "": there are none. next is the --since
+// that begins after them. It follows Survey.
+func (p *Plan) LeftOutPeriod(output string) (rows, next string) {
+	for _, cut := range p.cutPeriods {
+		if cut.output == output {
+			return fmt.Sprintf("its rows with %s %s, which begin before --since and may lack input that is gone", cut.field, cut.first), cut.next
+		}
+	}
+	return "", ""
 }
 
 // isWhole reports whether the sources know that they have all input of a range.
@@ -358,9 +381,17 @@ func (p *Plan) StoringSink(output string) string {
 	return ""
 }
 
-// differenceAdvice returns the sentence for a total that a corrected file should not cost its history; "": no file was corrected.
-func (g gaps) differenceAdvice() string {
+// earlierEditAdvice returns the sentence for a range that may leave out a part of a corrected file; "": no file was corrected.
+func (g gaps) earlierEditAdvice() string {
 	if g.edited == "" {
+		return ""
+	}
+	return fmt.Sprintf(". The rows before that range keep the results of the former version of %s: if its correction concerns them, restore the input", g.edited)
+}
+
+// differenceAdvice returns the sentence for a total that a corrected upload should not cost its history; "": none was corrected.
+func (g gaps) differenceAdvice() string {
+	if g.edited == "" || g.editedUntil == history.AnyTime {
 		return ""
 	}
 	return fmt.Sprintf(". If that input is gone for good, and the totals are sums, put the former version of %s back, upload the difference as a file with a new name, and run without these flags", g.edited)

@@ -159,7 +159,10 @@ const EarlierLookups = "has rows that also cover the time before --since, and al
 func (p *Plan) warnOfEarlierInput() {
 	looksUp := slices.ContainsFunc(p.doubted, func(d consent.Doubt) bool { return d.Reason == consent.Lookups })
 	for _, r := range p.results {
+		leftOut, _ := p.LeftOutPeriod(r.output)
 		switch name := plan.ShortName(r.output); {
+		case leftOut != "":
+			p.Warnings = append(p.Warnings, fmt.Sprintf("the rebuild does not correct %s in %s. If these are wrong too, restore that input and rebuild again, or correct them by hand", leftOut, name))
 		case p.UnknownPeriod(r.output) != "":
 			p.Warnings = append(p.Warnings, name+": "+p.UnknownPeriod(r.output))
 		case !p.ReachesBeforeRange(r.output):
@@ -330,20 +333,21 @@ type rebuildPlan struct {
 	rebuildSettings
 	doubted       []consent.Doubt
 	results       []result
-	calls         []string // see Calls
-	snapshots     []string // see Snapshots
-	unread        []string // see Unread
-	withoutInput  []string // see HasHadNoInput
-	siblings      []string // see warnOfSiblings
-	partlyFilled  []string // see HasPartialWindows
-	withEdits     []string // see HasEditedWindows
-	floorWarnings []string // see FloorWarnings
-	undatedGaps   string   // see UndatedGaps
-	hasGaps       bool     // see HasGaps
-	hasEditedFile bool     // see HasEditedFile
-	safeSince     string   // see SafeSince
-	comparesParts bool     // the user of Recompute has accepted gaps
-	isUnsurveyed  bool     // a source has not answered
+	calls         []string    // see Calls
+	snapshots     []string    // see Snapshots
+	unread        []string    // see Unread
+	withoutInput  []string    // see HasHadNoInput
+	siblings      []string    // see warnOfSiblings
+	partlyFilled  []string    // see HasPartialWindows
+	withEdits     []string    // see HasEditedWindows
+	cutPeriods    []cutPeriod // see LeftOutPeriod
+	floorWarnings []string    // see FloorWarnings
+	undatedGaps   string      // see UndatedGaps
+	hasGaps       bool        // see HasGaps
+	hasEditedFile bool        // see HasEditedFile
+	safeSince     string      // see SafeSince
+	comparesParts bool        // the user of Recompute has accepted gaps
+	isUnsurveyed  bool        // a source has not answered
 
 	unfilled     []newTable // they only get new input
 	fills        []newTable // they are rebuilt, although the user has not asked for that

@@ -232,6 +232,13 @@ func extraRowsAround(tables []rowdiff.Table, bound *history.Bound) (hasOlder, ha
 	return hasOlder, hasLater
 }
 
+// noteLeftOutPeriod keeps a table from being called equal if a week or month that overlaps the range was not compared.
+func (v *verification) noteLeftOutPeriod(o *Output) {
+	if rows, next := v.plan.LeftOutPeriod(o.id); rows != "" {
+		o.Skipped = cmp.Or(o.Skipped, fmt.Sprintf("%s: restore that input to compare them, or leave them out with --since %s", rows, next))
+	}
+}
+
 // noteOwnPeriod keeps a table from being called equal if the user's code computes its weeks or months, and --since is inside of one.
 func (v *verification) noteOwnPeriod(o *Output, result history.Result) {
 	if begun := result.PeriodBegun; begun != nil && o.Skipped == "" && v.plan.HasOwnPeriod(o.id) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"iter"
 
 	"github.com/gstorm/gstorm"
@@ -140,3 +141,6 @@ func PrunerOf(sink gstorm.Bolt) Pruner {
 	}
 	return nil
 }
+
+// AnyTime is the Extent.EditedUntil of a file that concerns rows of any time.
+const AnyTime = math.MaxInt64
