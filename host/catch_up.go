@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
-	"time"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/host/internal/ending"
 	"github.com/gstorm/gstorm/host/internal/task"
 	"github.com/gstorm/gstorm/internal/model/plan"
-	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // With Options.CatchUp, each spout counts as finished when it has emitted what its source had at the start. Once all that is handled, the
@@ -20,9 +17,6 @@ import (
 
 // CaughtUp begins the reason in the last snapshot of a run that has caught up.
 const CaughtUp = "every spout has caught up"
-
-// catchUpLogInterval is the time between two log lines about the progress.
-const catchUpLogInterval = 10 * time.Second
 
 // CheckCatchUp returns why a plan can't run with Options.CatchUp; nil: it can.
 func CheckCatchUp(p *plan.Plan) error {
@@ -65,10 +59,8 @@ func (w *Worker) stopCaughtUp(ctx context.Context) {
 	}
 }
 
-// watchCatchUp logs the progress, and stops the run if a failure has prevented any for the drain limit. It returns when the run drains.
+// watchCatchUp stops the run if a failure has prevented any progress for the drain limit. It returns when the run drains.
 func (w *Worker) watchCatchUp(ctx context.Context) {
-	tick := time.NewTicker(catchUpLogInterval)
-	defer tick.Stop()
 	limit := w.env.StartLimit()
 	defer func() { limit.Stop() }()
 	for {
@@ -77,8 +69,6 @@ func (w *Worker) watchCatchUp(ctx context.Context) {
 			return
 		case <-w.env.Drain.Requested:
 			return
-		case <-tick.C:
-			w.logCatchUp()
 		case <-limit.Expired:
 			if err := w.catchUpObstacle(); err != nil {
 				w.stopIncomplete(fmt.Errorf("the run has not caught up, because %w", err), "it makes no progress")
@@ -105,16 +95,4 @@ func (w *Worker) catchUpObstacle() error {
 		}
 	}
 	return nil
-}
-
-func (w *Worker) logCatchUp() {
-	var read uint64
-	var behind []string
-	for _, l := range w.env.Loops {
-		read += l.Emitted()
-		if done, _ := l.Time.CatchUpStatus(); !done && !l.Over() {
-			behind = append(behind, l.Component.Visible().ID)
-		}
-	}
-	w.env.Log.Info("catching up: "+stats.Quantity(int(read), "tuple")+" read", slog.Any("reading", slices.Compact(behind)))
 }

@@ -13,6 +13,8 @@ import (
 const (
 	// logBlockerAfter is how long a task may delay the end of the run before it is logged.
 	logBlockerAfter = time.Second
+	// logUsualBlockerAfter is that time for endBlocker.isUsual.
+	logUsualBlockerAfter = 10 * time.Second
 	// blockerInterval is the interval between checks.
 	blockerInterval = 250 * time.Millisecond
 )
@@ -22,6 +24,15 @@ type endBlocker struct {
 	what     string        // "": the task delays nothing
 	since    time.Duration // by the worker's clock; 0: since it was first seen
 	progress uint64        // a changed number means that the task is making progress
+	isUsual  bool          // a healthy task does it for a while, as a built-in bolt that emits its last results
+}
+
+// patience returns how long the activity may last before it is logged.
+func (b endBlocker) patience() time.Duration {
+	if b.isUsual {
+		return logUsualBlockerAfter
+	}
+	return logBlockerAfter
 }
 
 // logEndBlockers logs which tasks the end of the run waits for and what they do: once for each activity that lasts longer than
@@ -52,7 +63,7 @@ func (w *Worker) logEndBlockers(ctx context.Context) {
 			}
 			seen[t.ID] = h
 			left, limited := w.env.Drain.Remaining() // after the deadline, what is aborted is logged elsewhere
-			if h.what != "" && h.what != told[t.ID] && now-h.since >= logBlockerAfter && (!limited || left > 0) {
+			if h.what != "" && h.what != told[t.ID] && now-h.since >= h.patience() && (!limited || left > 0) {
 				told[t.ID] = h.what
 				w.logEndBlocker(t, h.what, now-h.since)
 			}
@@ -94,7 +105,8 @@ func (w *Worker) endBlocker(t *task.Task, now time.Duration) endBlocker {
 		if names := t.Background.Names(); names != "" {
 			return endBlocker{what: "it has waited for " + names}
 		}
-		return endBlocker{what: "it has been closing", progress: t.SlowCalls.Load()}
+		isBuiltin := t.Component.Implementation.Type == gstorm.BuiltinImplementation
+		return endBlocker{what: "it has been closing", progress: t.SlowCalls.Load(), isUsual: isBuiltin}
 	case s.Busy > 0:
 		return endBlocker{what: "it has been in a handler", since: now - s.Busy}
 	case t.InFlight != nil && (t.Busy.Running() || t.InFlight.Len() > 0):

@@ -118,6 +118,7 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	if w.env.Plan.Config[pace.PauseAfter] != nil {
 		owned.Go(func() { w.logPause(ctx) })
 	}
+	owned.Go(func() { w.logProgress(ctx) })
 	if w.env.CatchUp {
 		owned.Go(func() { w.watchCatchUp(ctx) })
 	}

@@ -40,13 +40,9 @@ func CheckColumns(v catalog.Values, inputs []gstorm.Fields) error {
 	return err
 }
 
-// WarnOfOrder warns a sink that applies changes if a replay can overtake later changes of its row, or if it has tasks that it can't use.
+// WarnOfOrder warns a sink that applies changes if it has tasks that it can't use.
 func WarnOfOrder(v catalog.Values, task *gstorm.TaskContext) {
-	switch {
-	case !v.Bool("changes") || task.Index > 0:
-	case !task.Commits:
-		task.Logger.Warn("without --state, a change that its spout replays can overwrite a newer one")
-	case task.Tasks > 1:
+	if isFirstOfSeveral := task.Index == 0 && task.Tasks > 1; isFirstOfSeveral && v.Bool("changes") && task.Commits {
 		task.Logger.Warn("changes are applied in order only by one task: give the sink a parallelism of 1")
 	}
 }

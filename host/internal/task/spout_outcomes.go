@@ -164,7 +164,7 @@ func (l *SpoutLoop) recordOutcomes(ends []acker.Outcome[tree.Message]) {
 	l.Tracker.Forget(letters)
 }
 
-// warnOfRecount warns once that a replay can be counted twice by a built-in bolt, in a run that replays whole trees.
+// warnOfRecount warns once that a replay can be counted twice by a built-in bolt, or overtake later changes of its row, in a run that replays whole trees.
 func (l *SpoutLoop) warnOfRecount() {
 	w := l.Env
 	if l.warned || w.Atomic {
@@ -178,6 +178,15 @@ func (l *SpoutLoop) warnOfRecount() {
 	})
 	if counts {
 		l.Log.Warn(fmt.Sprintf("a failed tuple is replayed from its spout, so bolt %q may process it twice: for exactly-once results, run with --state DIR", counter))
+		return
+	}
+	sink := ""
+	appliesChanges := w.Plan.LeadsTo(l.Component.ID, func(c *plan.Component) bool {
+		sink = c.ID
+		return c.Implementation.Options["changes"] == true
+	})
+	if appliesChanges {
+		l.Log.Warn(fmt.Sprintf("a failed change is replayed from its spout, so it may overwrite a newer one in %q: for exactly-once results, run with --state DIR", sink))
 	}
 }
 

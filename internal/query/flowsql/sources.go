@@ -194,7 +194,7 @@ func prepareRecords(t *gstorm.Topology, spout *gstorm.Component, key gstorm.Fiel
 func warnOfLog(t *gstorm.Topology, spout *gstorm.Component, step *gstorm.TableStep) gstorm.Problems {
 	impl := &spout.Implementation
 	mayBeExports := len(step.Fields) > 0 && reloaded.MayBeExports(impl.Name, impl.Options) && isOnlyTable(t, spout, step.Fields)
-	if !mayBeExports {
+	if hasDeletes := spout.Outputs[gstorm.DefaultStream].Fields.Contains(rowkind.Operation); !mayBeExports || hasDeletes {
 		return nil
 	}
 	message, hint := reloaded.LogWarning(spout.ID)

@@ -118,7 +118,7 @@ func (w *offsetWatch) open(q *query, log *slog.Logger) {
 
 func (w *offsetWatch) note(input int, in *planner.Input, row value.Row) {
 	for _, place := range w.places[input] {
-		if text, _ := packed.Portable(row[place]).(string); !strings.HasSuffix(text, "Z") && localTime.MatchString(text) {
+		if text, _ := packed.Portable(row[place]).(string); !strings.HasSuffix(text, "00:00") && localTime.MatchString(text) {
 			w.log.Warn("a table has its times in UTC, so a function or a step after changes does not get this offset: convert the time to your zone before you take its day or hour",
 				"table", in.Table.Name.Text, "field", inputFields(*in)[place], "time", text)
 			w.places = nil

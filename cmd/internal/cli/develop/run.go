@@ -74,7 +74,7 @@ func runFlags() []cli.Flag {
 		&cli.StringFlag{Name: "log-level", Value: "info", Usage: "show log lines of `LEVEL` and above: debug, info, warn, error"},
 		&cli.StringFlag{Name: "log-format", Value: "text", Usage: "log as `FORMAT`: text on stderr, or json on stdout, with what components print and without a summary"},
 		&cli.PathFlag{Name: "termination-log", Usage: "if the run fails, also write the error to `FILE`, such as Kubernetes' /dev/termination-log"},
-		&cli.StringFlag{Name: "summary", Value: "text", Usage: "show the summary at the end as `FORM`: text on stderr, json on stdout, or none"},
+		&cli.StringFlag{Name: "summary", Value: "text", Usage: "show the summary at the end as `FORM`: text on stderr, full for the counts of all components, json on stdout, or none"},
 		&cli.PathFlag{Name: "summary-file", Usage: "also write the summary as JSON into `FILE`"},
 		&cli.StringFlag{Name: "debug", Usage: "start `COMPONENT` with one task that waits for a debugger of its language; timeouts are off"},
 		&cli.IntFlag{Name: "debug-port", Value: 9229, Usage: "`PORT` on 127.0.0.1 where the component waits for the debugger"},

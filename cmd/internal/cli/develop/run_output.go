@@ -3,12 +3,15 @@ package develop
 import (
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/cmd/internal/cli/command"
 	"github.com/gstorm/gstorm/cmd/internal/cli/terminal"
 	"github.com/gstorm/gstorm/internal/load/launch"
+	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/query/job"
 	"github.com/gstorm/gstorm/state/disk"
@@ -19,31 +22,39 @@ type runOutput struct {
 	env    *command.Env
 	report func(error)
 	tty    terminal.Options
-	form   string   // of the summary: text, json or none
+	form   string   // of the summary: text, full, json or none
 	path   string   // of the summary file; "": none
 	file   *os.File // the summary file of the current run; nil: none
 
-	resumes bool // its directory has state
+	topology *gstorm.Topology // of the current run
+	hasState bool             // it has --state
+	resumes  bool             // its directory has state
 }
 
 // newRunOutput reads the flags for the summary.
 func (g *group) newRunOutput(c *cli.Context) (*runOutput, error) {
 	o := &runOutput{env: g.env, report: g.report, form: c.String("summary"), path: c.Path("summary-file")}
-	if o.form != "text" && o.form != "json" && o.form != "none" {
-		return nil, command.Usagef(c, "--summary is %q, expected text, json or none", o.form)
+	if !slices.Contains([]string{"text", "full", "json", "none"}, o.form) {
+		return nil, command.Usagef(c, "--summary is %q, expected text, full, json or none", o.form)
 	}
-	o.resumes = disk.Has(c.Path("state"))
+	o.hasState, o.resumes = c.IsSet("state"), disk.Has(c.Path("state"))
 	return o, nil
 }
 
 // Loaded implements run.Output.
 func (o *runOutput) Loaded(l *launch.Loaded) {
+	o.topology = l.Topology
 	problems := l.Problems
-	if o.resumes { // each scheduled run would repeat them, and hide the warnings about its input
+	endsWithItsState := !o.hasState && !slices.ContainsFunc(l.Topology.Components, isEndlessSpout)
+	if o.resumes || endsWithItsState { // each scheduled run would repeat them, and hide the warnings about its input
 		problems = job.WithoutUnboundedState(problems)
 	}
 	o.env.Complain(problems)
 	o.env.Note(l.Choice())
+}
+
+func isEndlessSpout(c gstorm.Component) bool {
+	return c.Kind == gstorm.SpoutKind && !(&plan.Component{Component: c}).Ends()
 }
 
 // Begin implements run.Output. It creates the summary file before the run, so that a wrong path is reported at once.
@@ -74,6 +85,8 @@ func (o *runOutput) End(s *stats.Snapshot) (err error) {
 	case s == nil:
 		return nil
 	case o.form == "text":
+		return terminal.WriteBrief(o.env.Stderr, *s, o.topology, o.tty.SummaryStyle())
+	case o.form == "full":
 		return terminal.WriteSummary(o.env.Stderr, *s, o.tty.SummaryStyle())
 	case o.form == "json":
 		return terminal.WriteJSON(o.env.Stdout, *s)

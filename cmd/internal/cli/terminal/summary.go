@@ -50,24 +50,32 @@ func WriteSummary(w io.Writer, s stats.Snapshot, style SummaryStyle) error {
 	for i := range s.Errors {
 		writeError(&b, &s.Errors[i], p)
 	}
+	b.WriteString("\n" + summaryTitle(&s, p) + "\n\n")
+	grid(&b, componentGrid(s.Components), style, p)
+	b.WriteByte('\n')
+	grid(&b, treeGrid(s.Trees), style, p)
+	writeNoOutput(&b, &s, p)
+	if _, err := io.WriteString(w, b.String()); err != nil {
+		return fmt.Errorf("write summary: %w", err)
+	}
+	return nil
+}
+
+func summaryTitle(s *stats.Snapshot, p palette) string {
 	title := p.paint(bold, escape(s.Topology, false)) + "  " + p.paint(stateStyle(s.State), s.State) + " after " + elapsed(s.Seconds)
 	if s.Reason != "" {
 		title += ": " + firstLine(s.Reason)
 	}
-	b.WriteString("\n" + title + "\n\n")
-	grid(&b, componentGrid(s.Components), style, p)
-	b.WriteByte('\n')
-	grid(&b, treeGrid(s.Trees), style, p)
+	return title
+}
+
+func writeNoOutput(b *strings.Builder, s *stats.Snapshot, p palette) {
 	if len(s.NoOutput) > 0 {
 		b.WriteString("\n" + p.paint(yellow, "where rows ended") + "\n")
 	}
 	for _, sentence := range s.NoOutput {
 		b.WriteString("  " + escape(sentence, false) + "\n")
 	}
-	if _, err := io.WriteString(w, b.String()); err != nil {
-		return fmt.Errorf("write summary: %w", err)
-	}
-	return nil
 }
 
 // WriteErrors writes errors of components for people.
