@@ -192,6 +192,12 @@ func (e flowEdge) updater() *flowNode {
 	return nil
 }
 
+// hasResultsOfWindows reports whether the updater of an edge is a window.
+func (e flowEdge) hasResultsOfWindows() bool {
+	n := e.updater()
+	return n != nil && n.window != nil
+}
+
 // applyToTables is apply for a step for which isOverTables holds.
 func (p *flowPlanner) applyToTables(s Step, from []flowState) flowState {
 	var inputs []*flowNode
@@ -212,6 +218,9 @@ func (p *flowPlanner) applyToTables(s Step, from []flowState) flowState {
 		last = p.add(&flowNode{Step: s, inputs: []flowEdge{edge}})
 	case "count", "sum", "aggregate", "top":
 		_, s.By = from[0].keyed()
+		if s.Op == "top" && slices.ContainsFunc(from[0].edges, flowEdge.hasResultsOfWindows) {
+			s.Options = merged(s.Options, map[string]any{"after_windows": true})
+		}
 		if last = p.addToQuery(s, inputs...); s.Op == "count" && !from[0].isTable() { // a released step, whose consumers know no deletes
 			count := p.addOutput(s, "count", last)
 			count.By, count.table, last = s.By, last, count

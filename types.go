@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -167,8 +168,23 @@ func (t *Topology) declareFieldsByTypes(c *Component, builtins Builtins) {
 		return
 	}
 	columns := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name != "value" && own.Contains(name) })
-	if len(columns) > 0 && !slices.Equal(columns, Fields{"value"}) {
+	typesWholeRecord := slices.Equal(columns, Fields{"value"}) && !c.hasColumnCalledValue()
+	if len(columns) > 0 && !typesWholeRecord {
 		c.Implementation.Options = merged(c.Implementation.Options, map[string]any{"fields": anyOf(columns)})
 		c.KeepsTypes = true
 	}
+}
+
+// typeOfRecord matches the types that a whole row of CSV can have.
+var typeOfRecord = regexp.MustCompile(`(?i)^\s*(ROW|MAP|ARRAY|ANY|JSON|VARIANT|STRUCT)\b`)
+
+// hasColumnCalledValue reports whether a spout of CSV declares a type for the name value that only a cell can have.
+func (c *Component) hasColumnCalledValue() bool {
+	options := c.Implementation.Options
+	declared := reflect.ValueOf(options[TypesOption]).MapIndex(reflect.ValueOf("value"))
+	if readsCSV := c.Implementation.Name == "csv" || options["format"] == "csv"; !readsCSV || !declared.IsValid() {
+		return false
+	}
+	text, isText := declared.Interface().(string)
+	return isText && !typeOfRecord.MatchString(text)
 }

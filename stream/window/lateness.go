@@ -1,6 +1,7 @@
 package window
 
 import (
+	"cmp"
 	"container/heap"
 	"math"
 	"slices"
@@ -337,6 +338,7 @@ func (b *bolt) declareRows(v catalog.Values, outline *gstorm.Outline) {
 	w := &rowkind.Window{Bounds: []string{startField, endField}, Most: rowkind.WhenLate, Replaces: !v.Has("gap")}
 	w.Fixed = slices.Concat(b.by, w.Bounds)
 	w.Longest = max(v.Duration("length"), calendarDays[v.Text("calendar")]*24*time.Hour)
+	w.DiffersByDay = cmp.Or(v.Duration("slide"), w.Longest) >= 24*time.Hour
 	outline.Rows = rowkind.Outline{Table: b.early.on, Window: w}
 	if outline.Rows.Key = b.by; !b.grouped {
 		outline.Rows.Key = append(slices.Clone(b.by), startField)

@@ -242,6 +242,10 @@ export interface EventTime {
   field: string;
   /** How many seconds older than the latest tuple before it a tuple may be. The default is 0. */
   lag?: number;
+  /** The strptime directives of a timestamp that gstorm does not recognize, or the unit of a number. */
+  format?: string;
+  /** The time zone of timestamps without an offset. The default is UTC. */
+  zone?: string;
 }
 
 export interface SpoutOptions {

@@ -11,6 +11,8 @@ const problem = require('./diagnostics/problem');
 
 const TIME_KEY = 'gstorm.time.field';
 const LAG_KEY = 'gstorm.time.lag.secs';
+const FORMAT_KEY = 'gstorm.time.format';
+const ZONE_KEY = 'gstorm.time.zone';
 const POSITIONS_KEY = 'gstorm.positions';
 
 /**
@@ -78,12 +80,12 @@ function positionsOf(source) {
  * @param {EventTime} eventTime
  */
 function timeSettings(eventTime) {
-  const { field, lag = 0 } = eventTime ?? {};
+  const { field, lag = 0, format, zone } = eventTime ?? {};
   if (typeof field !== 'string')
     throw new DefinitionError(
       `eventTime has to name a field, as in { field: 'at', lag: 5 }, it is ${require('node:util').inspect(eventTime)}`,
     );
-  return { [TIME_KEY]: field, [LAG_KEY]: lag };
+  return { [TIME_KEY]: field, [LAG_KEY]: lag, ...(format && { [FORMAT_KEY]: format }), ...(zone && { [ZONE_KEY]: zone }) };
 }
 
 /**

@@ -13,6 +13,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/connectors/catalog"
 	"github.com/gstorm/gstorm/connectors/codec"
+	"github.com/gstorm/gstorm/connectors/line"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -28,7 +29,7 @@ var (
 	binaryEndings     = []string{".avro", ".orc", ".arrow", ".feather", ".msgpack", ".pdf", ".duckdb"}
 )
 
-// lineFields are the names by which a single field is taken for a finished row of CSV, which its value can't show.
+// lineFields are the names by which a single field is taken for a finished line of text or CSV, which its value can't show.
 var lineFields = []string{"line", "row", "csv"}
 
 // unwritable returns the fix for an ending that the bolt can't write; "": it can.
@@ -69,15 +70,14 @@ func NewEncoder(v catalog.Values, inputs []gstorm.Fields) (Encoder, error) {
 	switch {
 	case format != "":
 		return encoderOf(v, format, ending, inputs)
-	case fitting == nil || fitting[0] == "text":
-		return encoderOf(v, "text", ending, inputs)
+	case fitting == nil:
+		fitting = []string{"text"}
 	}
 	rows, err := encoderOf(v, fitting[0], ending, inputs)
 	if err != nil || v.Has("separator") || v.Bool("formulas") {
 		return rows, err
 	}
-	lines, err := encoderOf(v, "text", ending, inputs)
-	return &byEnding{rows, lines, v.Texts("fields"), fitting[0] == "json"}, err
+	return &byEnding{rows, v.Texts("fields"), fitting[0] == "json"}, nil
 }
 
 func encoderOf(v catalog.Values, format, ending string, inputs []gstorm.Fields) (*codec.Encoder, error) {
@@ -89,27 +89,25 @@ func encoderOf(v catalog.Values, format, ending string, inputs []gstorm.Fields) 
 	return codec.NewRowEncoder(v, inputs)
 }
 
-// byEnding writes the format of the ending. A single value that is a line of that format already is written as a text, as without that ending.
+// byEnding writes the format of the ending. A single value that is a line of that format already is written as it is.
 type byEnding struct {
-	rows, lines *codec.Encoder
-	fields      []string
-	json        bool
+	rows   *codec.Encoder
+	fields []string
+	json   bool
 }
 
-// of returns the encoder for a tuple.
-func (e *byEnding) of(t *gstorm.Tuple) *codec.Encoder {
+// finishedLine returns the only value of a tuple, if that is a line already.
+func (e *byEnding) finishedLine(t *gstorm.Tuple) (value any, isLine bool) {
 	fields := e.fields
 	if len(fields) == 0 {
 		fields = t.Source.Fields
 	}
-	if len(fields) != 1 {
-		return e.rows
+	if len(fields) != 1 || !e.json && !slices.Contains(lineFields, fields[0]) {
+		return nil, false
 	}
 	value, err := t.Value(fields[0])
-	if err == nil && (e.json && isDocument(packed.Portable(value)) || !e.json && slices.Contains(lineFields, fields[0])) {
-		return e.lines
-	}
-	return e.rows
+	value = packed.Portable(value)
+	return value, err == nil && (!e.json || isDocument(value))
 }
 
 // isDocument reports whether a value is an object or a list, or the JSON of one.
@@ -123,12 +121,34 @@ func isDocument(value any) bool {
 	return false
 }
 
+// Line breaks in a finished line would make several lines of one tuple. Valid JSON only has them between its tokens.
+var (
+	escapedBreaks = strings.NewReplacer("\n", `\n`, "\r", `\r`)
+	spacedBreaks  = strings.NewReplacer("\n", " ", "\r", " ")
+)
+
 // Append implements Encoder.
 func (e *byEnding) Append(ctx context.Context, dst []byte, t *gstorm.Tuple) ([]byte, error) {
-	return e.of(t).Append(ctx, dst, t)
+	value, isLine := e.finishedLine(t)
+	switch text, isText := value.(string); {
+	case !isLine:
+		return e.rows.Append(ctx, dst, t)
+	case isText && e.json:
+		return append(dst, spacedBreaks.Replace(text)...), nil
+	case isText:
+		return append(dst, escapedBreaks.Replace(text)...), nil
+	}
+	encoded, err := line.AppendJSON(dst, value)
+	if err != nil {
+		return dst, err
+	}
+	return encoded, nil
 }
 
 // AppendHeader implements Encoder.
 func (e *byEnding) AppendHeader(dst []byte, t *gstorm.Tuple) []byte {
-	return e.of(t).AppendHeader(dst, t)
+	if _, isLine := e.finishedLine(t); isLine {
+		return dst
+	}
+	return e.rows.AppendHeader(dst, t)
 }

@@ -43,11 +43,14 @@ type Timers struct {
 	ends    []acker.Outcome[tree.Message]
 
 	horizon   int64    // the latest watermark before the end of time
+	endless   int64    // the latest time of a timer that has set itself again beyond the horizon
 	deferred  int      // number of deferred tuples
 	touched   []string // see touch
 	isTouched map[string]bool
 	parked    map[string]bool      // keys that wait for a failed tuple and have due timers or deferred tuples
 	retried   map[acker.Root]int64 // the event times of the calls and released tuples that wait for a retry
+
+	hasSaidEndless bool
 }
 
 // repeated is the time of a timer whose call has failed and is repeated. A checkpoint carries the call.
@@ -63,7 +66,7 @@ func newTimers(t *Task, tr *tree.Tracker) *Timers {
 	if s := t.Env.Spiller; s != nil {
 		t.hold(table.SpillTo(s.Disk(), t.Env.Checkpoints != nil)...)
 	}
-	return &Timers{task: t, table: table, tracker: tr, reached: math.MinInt64, horizon: math.MinInt64, isTouched: map[string]bool{}, parked: map[string]bool{}, timerOrder: order,
+	return &Timers{task: t, table: table, tracker: tr, reached: math.MinInt64, horizon: math.MinInt64, endless: math.MinInt64, isTouched: map[string]bool{}, parked: map[string]bool{}, timerOrder: order,
 		retried: map[acker.Root]int64{}, answersLater: !InProcess(t.Component) || Concurrency(t.Component) > 1}
 }
 
@@ -95,7 +98,8 @@ func (s *Timers) Set(id timers.ID, at int64) {
 	status := timers.Waiting
 	if at >= s.horizon && s.table.HasFired(id) { // a timer that sets itself again would keep the run from ending
 		if t, exists := s.table.Get(id); !exists || t.Status != timers.Waiting {
-			status = timers.Inactive
+			status, s.endless = timers.Inactive, max(s.endless, at)
+			s.sayEndless()
 		}
 	}
 	s.table.Put(id.Key, timers.Timer{Name: id.Name, At: at, Status: status})
@@ -103,6 +107,16 @@ func (s *Timers) Set(id timers.ID, at int64) {
 	if (at < s.reached || s.due.Load()) && s.anyDue() {
 		s.task.WakeUp()
 	}
+}
+
+// sayEndless logs once that the end of the input leaves out a timer that has set itself again. The caller holds the lock.
+func (s *Timers) sayEndless() {
+	if isLeftOut := s.reached == progress.End && s.endless != math.MinInt64 && s.endless >= s.horizon; !isLeftOut || s.hasSaidEndless {
+		return
+	}
+	s.hasSaidEndless = true
+	s.task.Log.Info("the input has ended, so a timer that its callback has set again does not fire any more. " +
+		"To report the last tuples too, set a second timer for each tuple, which fires at the end")
 }
 
 // Delete deletes a timer, if it exists. The caller holds the lock.
@@ -154,6 +168,7 @@ func (s *Timers) tell(reached int64) {
 	}
 	s.settle()
 	s.reached = max(s.reached, reached)
+	s.sayEndless()
 	if s.anyDue() || s.unsettled.Load() {
 		s.task.WakeUp()
 	} else {

@@ -20,6 +20,7 @@ type revision struct {
 	level    rowkind.Revision
 	obstacle string                         // why late rows correct nothing
 	steps    map[*gstorm.Component][]string // after the bolt, with the fields of their input that identify a result
+	days     []string                       // the fields of steps that have the day of a window
 	filters  bool                           // one of the steps does
 	problems gstorm.Problems
 
@@ -179,15 +180,43 @@ func (r *revision) visitStep(c *gstorm.Component, fixed []string) {
 		r.limit(rowkind.AfterEnd, "%s filters its results", c.ID)
 		r.object(gstorm.Warning, c, "can drop a corrected result, whose earlier one then stays", "that is harmless if more rows can only make a result pass; otherwise write it in SQL, which deletes such rows")
 	}
+	for i := range c.Fused {
+		days := r.daysOf(&c.Fused[i], fixed)
+		r.days, fixed = append(r.days, days...), slices.Concat(fixed, days)
+	}
 	r.visit(c, kept(c, fixed))
+}
+
+// daysOf returns the dates that the function of a step makes of a window of whole days. Few functions say which fields they read.
+func (r *revision) daysOf(step *gstorm.Step, fixed []string) (days []string) {
+	namesItsFields := step.Takes != nil && len(step.Takes.Fields) > 0
+	readsOtherValues := step.ReadsClock || namesItsFields && !r.identifies(step.Takes.Fields, fixed)
+	if !r.rows.Window.DiffersByDay || readsOtherValues || !slices.ContainsFunc(fixed, r.isBound) {
+		return nil
+	}
+	for _, name := range step.Fields {
+		if step.Types[name] == "DATE" && !slices.Contains(fixed, name) {
+			days = append(days, name)
+		}
+	}
+	return days
+}
+
+func (r *revision) isBound(field string) bool {
+	return slices.Contains(r.rows.Window.Bounds, field) || slices.Contains(r.days, field)
+}
+
+// identifies reports whether some fields tell the windows apart, and no late row changes one of them.
+func (r *revision) identifies(fields, fixed []string) bool {
+	changes := func(name string) bool { return !slices.Contains(fixed, name) }
+	return slices.ContainsFunc(fields, r.isBound) && !slices.ContainsFunc(fields, changes)
 }
 
 func (r *revision) visitSink(c *gstorm.Component, key, fixed []string) {
 	if slices.Equal(key, []string{rowkind.MessageKey}) {
 		key = r.rows.Key
 	}
-	changes := func(name string) bool { return !slices.Contains(fixed, name) }
-	if !slices.ContainsFunc(key, gstorm.Fields(r.rows.Window.Bounds).Contains) || slices.ContainsFunc(key, changes) {
+	if !r.identifies(key, fixed) {
 		r.limit(rowkind.AfterEnd, "the key of %s is not known to identify a window", c.ID)
 	}
 }

@@ -215,6 +215,7 @@ func (c *script) top(s *gstorm.TableStep, in *relation) *relation {
 	if err != nil || n < 1 {
 		fail(s, "top needs a number of rows from 1 on, not %v", s.Options["n"])
 	}
+	checkTopAfterWindows(s, in)
 	var order []string
 	for _, name := range s.Fields {
 		order = append(order, syntax.Quote(name)+" DESC NULLS LAST")
@@ -230,6 +231,15 @@ func (c *script) top(s *gstorm.TableStep, in *relation) *relation {
 	}
 	return c.view(s, "SELECT * FROM (SELECT *, ROW_NUMBER() OVER (%s ORDER BY %s) AS %s FROM %s) WHERE %[3]s <= %[5]d",
 		clause("PARTITION BY", s.By), strings.Join(order, ", "), syntax.Quote(rankField), in.name, n)
+}
+
+// checkTopAfterWindows refuses a step top that would rank the results of all windows together. Directly after a window it ranks those of each.
+func checkTopAfterWindows(s *gstorm.TableStep, in *relation) {
+	bounds := slices.DeleteFunc([]string{"window_start", "window_end"}, func(name string) bool { return !in.hasAll([]string{name}) })
+	if s.Options["after_windows"] == true && len(bounds) > 0 && !slices.ContainsFunc(bounds, s.By.Contains) {
+		fail(s, "top would rank the results of all windows together, because a step is between it and the window: add %s to a group_by before it. "+
+			"For the highest results of all time, pass the flow to table with its key first", bounds[0])
+	}
 }
 
 // alias declares the names by which a step sql reads its flows, and makes its functions known.

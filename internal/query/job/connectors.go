@@ -412,7 +412,7 @@ func (c *compiler) sinkOf(t *syntax.Table, o options, p *planner.Plan, at int) s
 			o["table"] = t.Name.Text
 		}
 		if t.Key == nil && p.Updating {
-			syntax.Fail(at, "the result updates, so %s needs a PRIMARY KEY by which its rows are replaced and deleted", t.Name.Text)
+			syntax.Fail(at, "the result updates, so %s needs a PRIMARY KEY by which its rows are replaced and deleted; for a single total, select a constant as its key", t.Name.Text)
 		}
 		if t.Key != nil {
 			o["upsert"], o["changes"] = keyNames(p), p.Updating

@@ -33,6 +33,8 @@ type Window struct {
 	Fixed []string
 	// Longest is the length of its longest window; 0: it is not known.
 	Longest time.Duration
+	// DiffersByDay says that no two windows begin on the same day, so that a DATE which a step computes from a result can identify it.
+	DiffersByDay bool
 	// Most is the highest Revision that the bolt can have without a declaration, or Always if it has one.
 	Most Revision
 	// Obstacle is a clause that says why Most is Never or AfterEnd.

@@ -57,9 +57,10 @@ module Gstorm
       end
 
       # Says which field has the time of a tuple, and how many seconds older than the latest tuple before it one may be.
-      # Without it a tuple has the time of its emission. docs/concepts/windows.md explains both.
-      def event_time(field, lag: 0)
-        @gstorm_event_time = ConfigKeys.event_time(field, lag)
+      # Without it a tuple has the time of its emission. docs/concepts/windows.md explains both, and
+      # docs/reference/timestamps.md the format and the zone.
+      def event_time(field, lag: 0, format: nil, zone: nil)
+        @gstorm_event_time = ConfigKeys.event_time(field, lag, format, zone)
       end
 
       def event_times = @gstorm_event_time || inherited_from(:event_times, {})

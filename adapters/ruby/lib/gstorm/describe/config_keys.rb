@@ -40,7 +40,10 @@ module Gstorm
     def key_of_constant(name) = name.to_s.downcase.tr("_", ".")
 
     # The settings of a spout whose tuples have their time in a field.
-    def event_time(field, lag) = { "gstorm.time.field" => field.to_s, "gstorm.time.lag.secs" => Duration.in_seconds(lag, "lag") }
+    def event_time(field, lag, format, zone)
+      { "gstorm.time.field" => field.to_s, "gstorm.time.lag.secs" => Duration.in_seconds(lag, "lag"),
+        "gstorm.time.format" => format&.to_s, "gstorm.time.zone" => zone }.compact
+    end
 
     # Returns the value of a setting as gstorm takes it. The values of the user's own keys stay as they are.
     def value(key, value) = key.to_s.start_with?("gstorm.", "topology.", "supervisor.") ? Duration.in_seconds(value, key) : value

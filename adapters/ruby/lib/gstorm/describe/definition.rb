@@ -101,8 +101,8 @@ module Gstorm
   # A spout of a topology.
   class SpoutDefinition < Definition
     # See Spout.event_time. This one is for built-in spouts, which have no Ruby class.
-    def event_time(field, lag: 0)
-      config.merge!(ConfigKeys.event_time(field, lag))
+    def event_time(field, lag: 0, format: nil, zone: nil)
+      config.merge!(ConfigKeys.event_time(field, lag, format, zone))
     end
 
     Blockless.guard(self, %i[event_time])
