@@ -156,6 +156,10 @@ func (t *Topology) declareFieldsByTypes(c *Component, builtins Builtins) {
 		return
 	}
 	names := slices.Clone(t.TypeOrder[c.ID])
+	if namesAllColumns := names != nil && c.Implementation.Options["header"] == false; namesAllColumns {
+		c.Implementation.Options, c.KeepsTypes = merged(c.Implementation.Options, map[string]any{"fields": anyOf(names)}), true
+		return
+	}
 	if names == nil {
 		for _, name := range types.MapKeys() {
 			names = append(names, name.String())

@@ -2,6 +2,7 @@ package monitor
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -75,6 +76,34 @@ func TestOnlyALikelyMistakeHasTheAlertNoOutput(t *testing.T) {
 		all := strings.Join(told, "\n")
 		if len(told) != min(len(c.alert), 1) || !strings.Contains(all, c.alert) || strings.Contains(all, `"`) {
 			t.Errorf("%s: want an alert with %q and without values, got %q", name, c.alert, told)
+		}
+	}
+}
+
+func TestThePageNamesALookupThatMissesNearlyAllRowsAndTimesIn1970(t *testing.T) {
+	for _, c := range []struct {
+		matches, year int // of 100 rows
+		want          []string
+	}{
+		{50, 2026, nil},
+		{2, 2026, []string{"20 of 1,000 rows matched"}},
+		{50, 1970, []string{"are in 1970"}},
+	} {
+		job := shopWith(func(second int) stats.Operator {
+			join := &stats.JoinFigures{In: [2]uint64{uint64(100 * second), 50}, Met: 1, Matched: uint64(c.matches * second)}
+			return stats.Operator{Kind: stats.LookupOperator, About: "Lookup on a = b", In: join.In[0], Out: join.Matched, Join: join}
+		}, nil)
+		withLookup := job.change
+		job.change = func(second int, s *stats.Snapshot) {
+			withLookup(second, s)
+			s.Tasks[0].Time = &stats.TaskTime{Reached: time.Date(c.year, 1, 2, 0, 0, second, 0, time.UTC)}
+		}
+		_, r := job.run(t, 10)
+		page, _ := json.Marshal(viewTopology(r, ClusterKind, begin.Add(10*time.Second), Read))
+		for _, note := range []string{"20 of 1,000 rows matched", "are in 1970"} {
+			if strings.Contains(string(page), note) != slices.Contains(c.want, note) {
+				t.Errorf("%+v: the page is wrong about %q: %s", c, note, page)
+			}
 		}
 	}
 }

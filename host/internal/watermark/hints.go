@@ -3,6 +3,7 @@ package watermark
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"maps"
 	"regexp"
 	"slices"
@@ -85,6 +86,19 @@ func (l *Spout) watchClock(t *gstorm.Tuple) {
 		l.task.Log.Warn(fmt.Sprintf("bolt %q runs by the clock (processing time), but the field %q looks like a time: "+
 			"to use it, declare it as the spout's event time (%s: %s)", w.window, field, gstorm.TimeField, field))
 	}
+}
+
+// mistakenFuture is how far ahead of the clock no time zone explains an event time.
+const mistakenFuture = 48 * time.Hour
+
+// warnOfFuture names the first event time that is probably mistyped. Its row would wait in a window that does not close.
+func (l *Spout) warnOfFuture(at, now int64) {
+	if l.sawFuture || at-now < mistakenFuture.Milliseconds() {
+		return
+	}
+	l.sawFuture = true
+	l.task.Log.Warn("an event time is far ahead of the clock, so its row counts for that future day: if the time is mistyped, correct the row and rebuild",
+		slog.Time("time", time.UnixMilli(at).UTC()))
 }
 
 // timeName matches the usual names of timestamps.

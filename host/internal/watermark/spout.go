@@ -52,6 +52,7 @@ type Spout struct {
 	files      *files           // nil: the spout reads no files that are partitions
 	watermarks *tupleWatermarks // nil: tuples have none
 	clockWatch *clockWatch      // nil: there is nothing to warn of any more
+	sawFuture  bool             // see warnOfFuture
 	vitals     vitals
 	loading    loading
 	catching   catchingUp

@@ -86,6 +86,7 @@ func (l *Spout) mark(partition string, at, now int64) int64 {
 	mark := l.watermarks.marks.Note(partition, at, now)
 	if !progress.Moves(now, at) {
 		l.vitals.ahead(at-now, now)
+		l.warnOfFuture(at, now)
 	}
 	if at < mark && mark != 0 {
 		l.vitals.disorder(mark-at+l.config.Lag.Milliseconds(), now)

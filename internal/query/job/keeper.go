@@ -218,7 +218,7 @@ func (k *keeper) Close(context.Context, *gstorm.Collector) error {
 	}
 	if key := k.flow.SharedKey(); key != nil && !k.Defers() {
 		k.log.Warn("several rows of the result have the same primary key, so the table only has the one that has changed last",
-			"key", value.Show(key), "hint", "add the other columns of GROUP BY to the key, or choose one row by a rank")
+			"key", value.Show(key), "hint", "add columns to the key that tell these rows apart, such as those of GROUP BY, or choose one row by a rank")
 	}
 	return nil
 }

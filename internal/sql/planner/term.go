@@ -218,7 +218,7 @@ func (p *planner) subexpression(t *term, r *relation, uses map[string]int, commo
 		}
 		return eval.Column(index, t.column.typ)
 	case t.volatile && r.updating:
-		syntax.Fail(t.at, "%s is not supported on rows that update, because their retractions would get another time: write now() for the current time", t.text)
+		syntax.Fail(t.at, "%s is not supported on rows that update, because their retractions would get another time: write max(PROCTIME()) for the arrival of a group's last row, or now() for a time that follows the clock", t.text)
 	case isNow(t):
 		p.Stamps = append(p.Stamps, t.at)
 	case isDelay(t):

@@ -54,7 +54,7 @@ func (e *Exam) Findings() (all []Finding) {
 	if e.Plan == nil {
 		return nil
 	}
-	var nulls []Finding
+	var nulls, oddities []Finding
 	named := map[string]bool{}
 	for i := range e.Snapshot.Components {
 		c := e.Plan.Component(e.Snapshot.Components[i].ID)
@@ -63,11 +63,14 @@ func (e *Exam) Findings() (all []Finding) {
 		}
 		list := e.Course.latest(c.ID)
 		for place := range list {
-			if f, found := e.examine(site{e, c, list, &list[place]}); found {
+			s := site{e, c, list, &list[place]}
+			if f, found := e.examine(s); found {
 				all = append(all, f)
 				for _, name := range f.null {
 					named[name] = true
 				}
+			} else if f, found := s.rareMatches(); found {
+				oddities = append(oddities, f)
 			}
 		}
 		nulls = append(nulls, nullColumns(c.ID, list, named)...)
@@ -75,7 +78,7 @@ func (e *Exam) Findings() (all []Finding) {
 	if all == nil {
 		all = e.noInput()
 	}
-	return slices.Concat(e.stoppedSources(), all, nulls)
+	return slices.Concat(e.stoppedSources(), all, oddities, e.timesIn1970(), nulls)
 }
 
 // site is an operator that is examined.

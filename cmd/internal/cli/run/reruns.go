@@ -53,5 +53,5 @@ func describeOpen(w *stats.OpenWindows) string {
 	if w.Closes.IsZero() {
 		return text
 	}
-	return text + "; the first is due when the watermark reaches " + w.Closes.UTC().Format(time.RFC3339)
+	return text + "; the first is due when the watermark reaches " + w.Closes.UTC().Format(time.RFC3339Nano)
 }

@@ -50,12 +50,13 @@ func isHealthy(s *stats.Snapshot) bool {
 type end struct {
 	verb   string
 	tuples uint64
+	noun   string // for one of them
 	name   string
 }
 
 const readVerb = "read"
 
-func (e end) count() string { return counted(e.tuples, "tuple") }
+func (e end) count() string { return counted(e.tuples, e.noun) }
 
 func endsOf(s *stats.Snapshot, t *gstorm.Topology) (ends []end) {
 	hasConsumer := map[string]bool{}
@@ -69,11 +70,13 @@ func endsOf(s *stats.Snapshot, t *gstorm.Topology) (ends []end) {
 		switch c := t.Component(counts.ID); {
 		case c == nil:
 		case c.Kind == gstorm.SpoutKind:
-			ends = append(ends, end{readVerb, counts.Emitted, placeAndID(c)})
+			ends = append(ends, end{readVerb, counts.Emitted, "tuple", placeAndID(c)})
+		case c.Implementation.Options["changes"] == true, c.Implementation.Name == "materialize": // a row can change many times
+			ends = append(ends, end{"wrote", counts.Executed, "change", placeAndID(c)})
 		case isSink(c):
-			ends = append(ends, end{"wrote", counts.Executed, placeAndID(c)})
+			ends = append(ends, end{"wrote", counts.Executed, "tuple", placeAndID(c)})
 		case !hasConsumer[c.ID]:
-			ends = append(ends, end{"handled", counts.Executed, placeAndID(c)})
+			ends = append(ends, end{"handled", counts.Executed, "tuple", placeAndID(c)})
 		}
 	}
 	return ends
