@@ -106,6 +106,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 			extent.Unread = append(extent.Unread, e.name)
 		}
 		left, extent.Latest = append(left, p), max(extent.Latest, p.Latest)
+		extent.LastWritten = max(extent.LastWritten, e.info.ModTime().UnixMilli())
 		extent.Records += p.Line
 		extent.Bytes += p.Offset
 	}

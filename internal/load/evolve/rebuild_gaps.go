@@ -353,11 +353,21 @@ func (p *Plan) setFloor(exit *plan.Exit, r result, missing gaps) {
 			"so the rebuild would leave them unfinished, and make dead letters of their next results. Restore the input, leave it out of the rebuild, or wait until they have closed", plan.ShortName(exit.To)) + p.siblingAdvice()})
 	} else if ofMonths := (timerange.Floor{Column: floor.Monthly(), From: floor.From}); r.hasOwnPeriod && ofMonths.Refuses(missing.present) {
 		p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("your code computes the %s of %s, and the history lacks a part of the present month. That does no harm to rows of days. "+
-			"The row of a week or month that is still open would stay unfinished: then restore the input, or leave it out of the rebuild", floor.Field, plan.ShortName(exit.To))})
+			"The row of a week or month that is still open would stay unfinished: then restore the input, or leave it out of the rebuild", floor.Field, plan.ShortName(exit.To)) +
+			wholeMonthAdvice(ofMonths.Column, p.since, missing)})
 	}
 	warning := fmt.Sprintf("after the rebuild, %s only takes %s. The result of a late row for an earlier one may lack input, so it becomes a dead letter: "+
 		"if such rows can come, choose the earliest --since whose input is whole, or restore the input first", plan.ShortName(exit.To), floor.Rows(floor.From))
 	p.Warnings, p.floorWarnings = append(p.Warnings, warning), append(p.floorWarnings, warning)
+}
+
+// wholeMonthAdvice returns the sentence for a --since inside of a month whose input may be whole; otherwise "".
+func wholeMonthAdvice(monthly timerange.Column, since string, missing gaps) string {
+	month, _ := monthly.Since(since) // rebuildSettingsOf has checked it
+	if month.Begun == month.Asked || max(missing.until, missing.written) >= month.Begun {
+		return ""
+	}
+	return ". If the input that is gone ends before this month, write --since " + monthly.Bound(month.Begun).Value
 }
 
 // siblingAdvice returns the sentences of warnOfSiblings for the end of a refusal, because a refused plan shows no warnings.

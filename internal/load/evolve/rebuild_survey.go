@@ -75,7 +75,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.noteEarlierReset(n, areBack(s, spout, n.Lost))
 		}
 		if hasLostFiles || len(extent.Missing) > 0 { // another source, such as a file of prices, may have stood still for months
-			missing.present = max(missing.present, cmp.Or(extent.Latest, p.written))
+			missing.present = max(missing.present, cmp.Or(extent.Latest, extent.LastWritten, p.written))
 		}
 	}
 	for _, spout := range slices.Sorted(maps.Keys(p.resetFiles)) {

@@ -1,6 +1,7 @@
 package evolve
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -97,7 +98,7 @@ func (p *Plan) surveyReset(s Surveyor, spout string, missing *gaps) {
 	}
 	missing.noteHole(p.repairs[spout], extent, earlier != nil)
 	missing.noteLost(spout, fmt.Sprintf("spout %s starts over without files that it has read, unless you restore them first: %s", spout, summary(clauses)), lost)
-	missing.present = max(missing.present, extent.Latest)
+	missing.present = max(missing.present, cmp.Or(extent.Latest, extent.LastWritten))
 	if p.accepted.Has(consent.Deletes) { // the files should never have counted, except for expired ones before a range
 		if lost = earlier.With(extent.Expired); lost == nil || p.since == "" {
 			return

@@ -39,6 +39,8 @@ type Extent struct {
 	GoneWritten int64
 	// Latest is the latest event time of what is left, in the same unit; 0: it is not known.
 	Latest int64
+	// LastWritten is when the newest of the files that are left was written, in the same unit; 0: it is not known.
+	LastWritten int64
 	// Hole is a clause about the latest of these parts that is newer than one which is left, so that retention has not removed it; "": there is none.
 	// HoleWritten is when that part was last written, in milliseconds since 1970.
 	Hole        string

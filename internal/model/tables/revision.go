@@ -190,7 +190,7 @@ func (r *revision) visitStep(c *gstorm.Component, fixed []string) {
 // daysOf returns the dates that the function of a step makes of a window of whole days. Few functions say which fields they read.
 func (r *revision) daysOf(step *gstorm.Step, fixed []string) (days []string) {
 	namesItsFields := step.Takes != nil && len(step.Takes.Fields) > 0
-	readsOtherValues := step.ReadsClock || namesItsFields && !r.identifies(step.Takes.Fields, fixed)
+	readsOtherValues := step.ReadsClock || namesItsFields && !slices.ContainsFunc(step.Takes.Fields, r.isBound)
 	if !r.rows.Window.DiffersByDay || readsOtherValues || !slices.ContainsFunc(fixed, r.isBound) {
 		return nil
 	}

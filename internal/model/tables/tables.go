@@ -58,8 +58,8 @@ func set(c *gstorm.Component, key string, value any) {
 	c.Config = c.Config.Merge(gstorm.Config{key: value})
 }
 
-// Settle sets gstorm.StreamKind, gstorm.StreamKey, gstorm.NetChanges and gstorm.TimeRevises, and gstorm.OrderKey for the steps after a window that late rows
-// correct. It is called after gstorm.Topology.SettleBuiltins, and returns the mistakes. It replaces the maps of components, but changes none.
+// Settle sets gstorm.StreamKind, gstorm.StreamKey, gstorm.NetChanges and gstorm.TimeRevises, and gstorm.OrderKey for the steps before a table.
+// It is called after gstorm.Topology.SettleBuiltins, and returns the mistakes. It replaces the maps of components, but changes none.
 func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	g := newGraph(t, builtins)
 	for i := range t.Components { // a description can be the input
@@ -91,6 +91,7 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 			g.decideNetChanges(c)
 		}
 	}
+	g.keepOrderOfKeys()
 	return slices.Concat(problems, g.sharedTargets(), g.staleLookups())
 }
 
