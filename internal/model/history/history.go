@@ -6,8 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"iter"
+	"math"
 
 	"github.com/gstorm/gstorm"
 )
