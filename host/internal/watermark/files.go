@@ -42,6 +42,9 @@ func (f *files) TimeOf(values []any) (int64, bool) {
 
 // Enter implements eventtime.Files.
 func (f *files) Enter(name string, others int64) {
+	if f.of.hasUnsortedVersions {
+		others = math.MinInt64
+	}
 	f.reading, f.name, f.of.tracker.Ceiling = true, name, others
 }
 

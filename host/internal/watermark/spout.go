@@ -61,6 +61,10 @@ type Spout struct {
 	hasVersions bool  // see plan.Plan.OnlyFeedsVersions
 	restored    int64 // the latest event time of its partitions in the last checkpoint; 0: none
 
+	// hasUnsortedVersions says that these versions are in files that end, such as a price list that is sorted by product. So none of them is late,
+	// and the watermark waits for the last one.
+	hasUnsortedVersions bool
+
 	source *gstorm.Source // of the last tuple
 	timed  bool           // its fields have an event time
 	field  int            // the index of that; -1: it is no single field
@@ -74,6 +78,8 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 		l.started, l.clock, l.watermarks = k.started, k.clock, newTupleWatermarks(l)
 		l.clockWatch = newClockWatch(k.plan, task, config.Reader)
 		l.hasVersions = k.plan.Visible().OnlyFeedsVersions(task.Component.ID)
+		original := task.Component.Visible() // of the reader of a rebuild
+		l.hasUnsortedVersions = k.plan.Visible().OnlyFeedsVersions(original.ID) && original.EndsWithFiles()
 		k.spouts = append(k.spouts, l)
 		k.watchTable(l)
 	}

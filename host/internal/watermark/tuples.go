@@ -88,6 +88,9 @@ func (l *Spout) mark(partition string, at, now int64) int64 {
 		l.vitals.ahead(at-now, now)
 		l.warnOfFuture(at, now)
 	}
+	if l.hasUnsortedVersions {
+		return 0
+	}
 	if at < mark && mark != 0 {
 		l.vitals.disorder(mark-at+l.config.Lag.Milliseconds(), now)
 	}
