@@ -21,6 +21,8 @@ func (b *bolt) SetLateness(p *late.Policy) {
 	}
 	if b.rules.Tables == nil {
 		p.Explain(&b.late, late.Option)
+	} else {
+		b.late.Option = "--rebuild with --write, which adds such rows if the sink has a key (gstorm verify prints the command)"
 	}
 }
 
