@@ -272,6 +272,11 @@ soak: ## let components misbehave for SOAK, and see that nothing is lost or grow
 	SOAK=$(SOAK) SOAK_DIR=$(CURDIR)/bin/soak GSTORM_TEST_LIBRARIES=$$(scripts/setup-libraries) \
 		$(GO) test -count=1 -timeout 0 -v -run '^Test(Soak|CountsAreExact)$$' ./e2e/faults
 
+.PHONY: soak-tables
+soak-tables: ## keep tables through late rows, migrations and kills for SOAK, and report their memory
+	@scripts/setup ruby servers
+	$(GO) test -count=1 -timeout 0 -v -run '^TestSoakOfTables$$' ./e2e/copies -soak.for $(SOAK)
+
 .PHONY: chaos
 chaos: ## lose machines, networks and disks of whole clusters, for 30 minutes and then CHAOS; needs root. CHAOS_LOGS=DIR keeps the logs
 	@scripts/setup ruby iproute servers

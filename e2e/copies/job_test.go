@@ -26,8 +26,8 @@ type job struct {
 	requested map[string]bool
 }
 
-func (l *life) newJob(name, text string) *job {
-	j := &job{life: l, name: name, file: filepath.Join(l.t.TempDir(), name), mayStop: map[string]bool{}, requested: map[string]bool{}}
+func (l *life) newJob(name, text string, flags ...string) *job {
+	j := &job{life: l, name: name, flags: flags, file: filepath.Join(l.t.TempDir(), name), mayStop: map[string]bool{}, requested: map[string]bool{}}
 	must(l.t, os.WriteFile(j.file, []byte(text), 0o600))
 	l.note("%s:\n%s", name, text)
 	j.start(false)
