@@ -75,7 +75,7 @@ func (b *bolt) Open(_ context.Context, task *gstorm.TaskContext) error {
 	b.openFigures()
 	b.keyTypes = keyTypes{log: task.Logger, first: make([][]any, len(b.sides)), unseen: len(b.sides)}
 	if task.Logger != nil {
-		b.join.onBackdated = b.warnOfBackdated
+		b.join.onBackdated, b.join.onMiss = b.warnOfBackdated, b.warnOfMiss
 	}
 	b.first = task.Index == 0
 	return nil

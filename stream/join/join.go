@@ -75,8 +75,8 @@ type Join struct {
 	operations     []int // by side: the place of the field that marks a delete, or -1; nil: no side has one
 	newestOfTables int64 // the highest time at which a row of a table is due
 
-	onMiss      func(key string) // is called for a row that is dropped because a table lacks its key; may be nil
-	onBackdated func(key string) // is called for a row of a table that is valid from a time that the join has passed; may be nil
+	onMiss      func(key string, at int64) // is called for a row that is dropped because a table lacks its key; may be nil
+	onBackdated func(key string)           // is called for a row of a table that is valid from a time that the join has passed; may be nil
 
 	spilled *spilled // nil: rows stay in memory
 	runs
@@ -249,7 +249,7 @@ func (j *Join) take(r *Row, emit func(int64, []*Row)) {
 		if found || j.rules.Left {
 			emit(r.At, rows)
 		} else if j.onMiss != nil {
-			j.onMiss(r.group.key)
+			j.onMiss(r.group.key, r.At)
 		}
 		j.remove(r)
 		return

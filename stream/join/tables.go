@@ -2,6 +2,7 @@ package join
 
 import (
 	"slices"
+	"time"
 
 	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/internal/value/packed"
@@ -27,14 +28,16 @@ func (b *bolt) AwaitTables(inputs []eventtime.TableInput, loaded func() bool) {
 	}
 	isLive := func(in eventtime.TableInput) bool { return in.Untimed && !in.Reloads }
 	b.loading.isLive = b.join.looksUp && slices.ContainsFunc(inputs, isLive)
-	if b.loading.isLive {
-		b.join.onMiss = b.warnOfMiss
-	}
 }
 
-func (b *bolt) warnOfMiss(key string) {
+// warnOfMiss reports the first dropped row. A lookup table that does not change is also used as a filter, so it gets no warning.
+func (b *bolt) warnOfMiss(key string, at int64) {
 	b.join.onMiss = nil
-	b.keyTypes.log.Warn(eventtime.MissWarning, "key", key)
+	if b.loading.isLive {
+		b.keyTypes.log.Warn(eventtime.MissWarning, "key", key)
+	} else if !b.join.looksUp {
+		b.keyTypes.log.Warn(eventtime.NoVersionWarning, "key", key, "at", time.UnixMilli(at).UTC().Format(time.RFC3339))
+	}
 }
 
 func (b *bolt) warnOfBackdated(key string) {

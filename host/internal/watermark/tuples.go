@@ -84,12 +84,12 @@ func (l *Spout) partition() string {
 // mark records an event time of a partition, and returns its watermark. now is in milliseconds since 1970.
 func (l *Spout) mark(partition string, at, now int64) int64 {
 	mark := l.watermarks.marks.Note(partition, at, now)
+	if l.hasUnsortedVersions { // a price may be announced for a later month
+		return 0
+	}
 	if !progress.Moves(now, at) {
 		l.vitals.ahead(at-now, now)
 		l.warnOfFuture(at, now)
-	}
-	if l.hasUnsortedVersions {
-		return 0
 	}
 	if at < mark && mark != 0 {
 		l.vitals.disorder(mark-at+l.config.Lag.Milliseconds(), now)

@@ -306,6 +306,9 @@ func (r *rebuilding) begin() {
 		if c := &r.version.Components[i]; c.Kind == gstorm.SpoutKind {
 			r.repairs[c.ID] = r.version.RepairFlags(c)
 		}
+		if r.version.OnlyFeedsVersions(r.version.Components[i].ID) {
+			r.versionSpouts = append(r.versionSpouts, r.version.Components[i].ID)
+		}
 	}
 	r.warnOfSiblings()
 	r.warnOfSharedCode()

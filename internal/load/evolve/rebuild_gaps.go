@@ -437,6 +437,16 @@ func (p *Plan) doubtCorrections(spouts []string) {
 	}
 }
 
+// doubtLostVersions asks for consent if a spout with gaps has the versions of a temporal join. No range is known to be after those.
+func (p *Plan) doubtLostVersions(spouts []string) {
+	for _, spout := range p.versionSpouts {
+		if slices.Contains(spouts, spout) {
+			p.doubt(consent.Doubt{Reason: consent.Lookups, Text: fmt.Sprintf("%s has lost versions of a temporal join. A version is valid until the next one of its key, so rows of any range may need one, "+
+				"and would be dropped or get an older one. That only does no harm if each key has a later version that is valid before --since. Otherwise restore them first", spout)})
+		}
+	}
+}
+
 // limitDeletes limits the deletes of an exit to the times that the history has.
 func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
 	if exit.Range != nil && p.since != "" {

@@ -90,6 +90,7 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		p.guardAgainst(missing)
 		p.doubtTotals(missing)
 		p.doubtCorrections(missing.spouts)
+		p.doubtLostVersions(missing.spouts)
 	}
 	p.doubtSkippedEdit(missing)
 	p.warnOfEarlierInput()
@@ -325,6 +326,8 @@ type rebuildPlan struct {
 	offers       map[string]map[string]history.Range
 	resetFiles   map[string]*resetFiles // see noteResetFiles
 	rangedResets []string               // see noteRangedResets
+
+	versionSpouts []string // see plan.Plan.OnlyFeedsVersions
 
 	written  int64                     // see Inventory.written
 	repairs  map[string]string         // plan.Plan.RepairFlags of each spout

@@ -12,52 +12,59 @@ import (
 
 // This file decides what a repair does with the other tables that an edit of the job concerns.
 
-// sameCodeLeftOut begins the note for a table with results of repaired code that the repair leaves out.
-const sameCodeLeftOut = "it has results of the same code, but the repair leaves it out, because a part of its input may be gone. If you have edited that code, its open rows stay wrong too: "
+// sharedCause is what an output has in common with one that differs, and what may have changed without a trace in the plan.
+type sharedCause struct {
+	what   string // such as "the same code"
+	change string // a clause that says that it has changed
+}
 
-// withSameCode returns the equal outputs whose open windows have results of the user's code that also leads to some outputs that differ.
-func (v *verification) withSameCode(differing []*Output) (others []*Output) {
+// causeShared returns the user's code or the joined table that leads to an output and to one that differs; nil: there is none.
+func (v *verification) causeShared(output *Output, differing []*Output) *sharedCause {
+	isSharedCode := func(code string) bool {
+		reachesOutput := slices.ContainsFunc(v.plan.WithSameCode(code), func(same string) bool { return v.leadsTo(same, output.id) })
+		return reachesOutput && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
+	}
+	isSharedTable := func(table string) bool {
+		return slices.ContainsFunc(differing, func(o *Output) bool { return slices.Contains(v.joinedTables(o), table) })
+	}
+	switch {
+	case slices.ContainsFunc(v.plan.Calls(), isSharedCode):
+		return &sharedCause{"the same code", "that code or data that it reads has changed"}
+	case slices.ContainsFunc(v.joinedTables(output), isSharedTable):
+		return &sharedCause{"the same joined table", "a row of that table was backdated or corrected"}
+	}
+	return nil
+}
+
+// withSharedCause returns the equal outputs whose open windows may be wrong for the same cause as some outputs that differ.
+func (v *verification) withSharedCause(differing []*Output) (others []*Output) {
 	for _, output := range v.report.Outputs {
-		isShared := func(code string) bool {
-			reachesOutput := slices.ContainsFunc(v.plan.WithSameCode(code), func(same string) bool { return v.leadsTo(same, output.id) })
-			return reachesOutput && slices.ContainsFunc(differing, func(o *Output) bool { return v.leadsTo(code, o.id) })
+		cause := v.causeShared(output, differing)
+		if cause == nil || slices.Contains(differing, output) {
+			continue
 		}
+		leftOut := fmt.Sprintf("it has results of %s, but the repair leaves it out, because a part of its input may be gone. If %s, its rows stay wrong too: ", cause.what, cause.change)
 		isEqual := output.Tables != nil && !output.Differs()
+		isProbablyRight := !output.hasStaleWindows && !suggestsChangedRule(differing)
 		switch {
-		case slices.Contains(differing, output), !slices.ContainsFunc(v.plan.Calls(), isShared):
 		case output.Tables == nil && output.lacksInput:
-			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
+			output.Notes = append(output.Notes, leftOut+v.nextRepair(output))
 		case !isEqual || !output.hasOpenWindows || output.hasNewFailures:
-		case v.wouldLoseInput(output, differing), !output.hasStaleWindows && !suggestsEditedCode(differing) && v.wouldGetFloor(output, differing):
-			output.Notes = append(output.Notes, sameCodeLeftOut+v.nextRepair(output))
+		case v.wouldLoseInput(output, differing), isProbablyRight && v.wouldGetFloor(output, differing):
+			output.Notes = append(output.Notes, leftOut+v.nextRepair(output))
 		default:
-			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of the same code. If neither that code nor any data that it reads has changed, leave out --rebuild %s", output.Name))
+			output.Notes = append(output.Notes, fmt.Sprintf("the repair computes them again, because they have results of %s. Unless %s, you can leave out --rebuild %s", cause.what, cause.change, output.Name))
 			others = append(others, output)
 		}
 	}
 	return others
 }
 
-// suggestsEditedCode reports whether some outputs differ in more rows than an edit by hand explains, and not by a restore.
-func suggestsEditedCode(differing []*Output) bool {
+// suggestsChangedRule reports whether some outputs differ in more rows than an edit by hand explains, and not by a restore.
+func suggestsChangedRule(differing []*Output) bool {
 	return slices.ContainsFunc(differing, func(o *Output) bool {
 		return !o.isRestored && slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Missing+t.Extra+t.Different > 1 })
 	})
-}
-
-// noteSameLookups names the outputs that can't be compared for lack of input, and join a table that also leads to some outputs that differ.
-func (v *verification) noteSameLookups(differing []*Output) {
-	for _, output := range v.report.Outputs {
-		if output.Tables != nil || !output.lacksInput {
-			continue
-		}
-		joined := v.joinedTables(output)
-		isShared := func(table string) bool { return slices.Contains(joined, table) }
-		if i := slices.IndexFunc(differing, func(o *Output) bool { return slices.ContainsFunc(v.joinedTables(o), isShared) }); i >= 0 {
-			output.Notes = append(output.Notes, fmt.Sprintf("it joins the same table as %s. If a row of that table was backdated or corrected, it is wrong too, and stays so after the repair: %s",
-				differing[i].Name, v.nextRepair(output)))
-		}
-	}
 }
 
 // joinedTables returns the spouts of the lookup tables before an output.

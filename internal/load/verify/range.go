@@ -79,14 +79,19 @@ func (v *verification) hasOnlyOwnRows(o *Output) bool {
 // hasOnlyForeignRows reports whether a table that should be empty has rows of others, which the user wants to keep.
 func (v *verification) hasOnlyForeignRows(o *Output) bool {
 	hasResults := slices.ContainsFunc(o.Tables, func(t rowdiff.Table) bool { return t.Missing+t.Different > 0 })
-	return v.plan.HasWrittenNothing(o.id) && o.Differs() && !hasResults && !v.accepts(consent.Deletes)
+	return v.differsUnwritten(o) && !hasResults && !v.accepts(consent.Deletes)
+}
+
+// differsUnwritten reports whether a table differs although this state has written no row to it.
+func (v *verification) differsUnwritten(o *Output) bool {
+	return v.plan.HasWrittenNothing(o.id) && o.Differs()
 }
 
 // deletesForeignRows reports whether the user wants the repair of an output to delete rows that are older than all which the job has written.
 func (v *verification) deletesForeignRows(o *Output) bool {
 	exit := v.exitWithRange(o)
 	reachesThem := exit != nil && exit.Range.ReachesForeignRows()
-	hasForeignRows := reachesThem && !v.hasOnlyOwnRows(o) || v.plan.HasWrittenNothing(o.id) && o.Differs()
+	hasForeignRows := reachesThem && !v.hasOnlyOwnRows(o) || v.differsUnwritten(o)
 	return hasForeignRows && v.accepts(consent.Deletes) && !o.hasGaps
 }
 

@@ -86,8 +86,7 @@ func (v *verification) planRepair() {
 		}
 	}
 	if rebuilt = v.withEarliestRange(rebuilt); rebuilt != nil {
-		v.noteSameLookups(rebuilt)
-		rebuilt = append(rebuilt, v.withSameCode(rebuilt)...)
+		rebuilt = append(rebuilt, v.withSharedCause(rebuilt)...)
 		v.rebuild(append(rebuilt, v.withEditedQuery(rebuilt)...))
 	}
 	if !canStart {
@@ -313,6 +312,7 @@ func (v *verification) rebuild(outputs []*Output) {
 	for _, d := range p.Doubts() {
 		if losesInput(d) || !v.accepts(d.Reason) { // consent to compare is none to overwrite
 			v.report.IsRefused = true
+			outputs[0].Notes = slices.DeleteFunc(outputs[0].Notes, func(note string) bool { return note == d.Text })
 			outputs[0].Notes = append(outputs[0].Notes, fmt.Sprintf("the repair is refused unless you add %s: %s", d.Reason.Flag(), d.Text))
 			if d.Reason == consent.Lookups && !slices.Contains(outputs[0].Notes, earlierRows) && v.repairSince(outputs) == "" {
 				outputs[0].Notes = append(outputs[0].Notes, earlierRows)

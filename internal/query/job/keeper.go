@@ -69,6 +69,9 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 	}
 	if k.log != nil {
 		k.plan.Context.OnFirstBackdated = func(key value.Row) { k.log.Warn(eventtime.BackdatedWarning, "key", fmt.Sprint(key)) }
+		k.plan.Context.OnFirstWithoutVersion = func(key value.Row, at any) {
+			k.log.Warn(eventtime.NoVersionWarning, "key", fmt.Sprint(key), "at", at)
+		}
 	}
 	k.latest = time.UnixMilli(1)
 	return k.query.Open(ctx, task)

@@ -186,6 +186,9 @@ func (l *Lookup) join(c *Context, row value.Row) (result []Change) {
 	} else if ok {
 		if _, version := l.Rows.Last(key, timeKey(timeAt(row, l.Times[0]))); version != nil && version[0] != int64(0) {
 			try("", version)
+		} else if report := c.OnFirstWithoutVersion; report != nil && !l.Outer {
+			c.OnFirstWithoutVersion = nil
+			report(l.exportedKey(0, row), value.Export(row[l.Times[0]]))
 		}
 	}
 	if result == nil && l.Outer {

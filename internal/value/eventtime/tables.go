@@ -29,6 +29,10 @@ type TableBolt interface {
 const MissWarning = "the lookup drops a tuple, because its table has no row with that key now. The row may be deleted already, or still be on its way " +
 	"through the source or a function. To keep such tuples, give the join the option left, and call functions after it"
 
+// NoVersionWarning is for the first row that a temporal join drops because its table has no version of that time.
+const NoVersionWarning = "the temporal join drops a row, because its table has no version for that key and time. " +
+	"If one is missing, add it to the table, and rebuild the results with --rebuild NAME. A left join keeps such rows"
+
 // BackdatedWarning is for the first version of a temporal join's table that arrives after the join has passed the time from which it is valid.
 const BackdatedWarning = "a row of the table is valid from a time that the temporal join has passed, so the results since then were computed without it. " +
 	"To correct them, run the job with --rebuild NAME for each table after the join, and --since with that time. gstorm verify shows which rows differ, but not those of open windows"
