@@ -59,8 +59,8 @@ func TestTableHasRatiosOfTheBestSettings(t *testing.T) {
 		"q1": {gstorm: {2, 1, 60}, "Flink 1": {4, 5, 900}, duckdb: {1, 1, 70}},
 	}}}
 	for _, want := range []string{
-		"| q0, copy | 1 | 8 | 0.5 | 8 | 0.5 | 1 | 5 | 0.5 | 5 | 0.5 | 50 | 900 | 70 |",
-		"- Flink / gstorm, CPU time: geometric means of the rounds 4; slowest query q1 with 2\n",
+		"| q0, copy | 1 | 50 | 8 | 5 | 18 | 0.5 |",
+		"- Flink / gstorm, CPU time: the geometric mean of each round is 4. The weakest query is q1 with 2.\n",
 	} {
 		if !strings.Contains(r.table(), want) {
 			t.Errorf("no %q in\n%s", want, r.table())

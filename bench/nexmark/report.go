@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/bench/internal/figures"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // report has the results of all rounds.
@@ -66,14 +67,13 @@ func (r *report) write(file string) error {
 type figure struct {
 	name, unit string
 	of         func(cost) float64
-	ratios     bool
 }
 
-var costFigures = []figure{
-	{"CPU time", "s", func(c cost) float64 { return c.CPU }, true},
-	{"wall time", "s", func(c cost) float64 { return c.Wall }, true},
-	{"peak memory", "MiB", func(c cost) float64 { return c.Peak }, false},
-}
+var (
+	cpuTime    = figure{"CPU time", "s", func(c cost) float64 { return c.CPU }}
+	wallTime   = figure{"wall time", "s", func(c cost) float64 { return c.Wall }}
+	peakMemory = figure{"memory", "MiB", func(c cost) float64 { return c.Peak }}
+)
 
 // best returns the lowest figure of an engine's settings, or NaN if it has no result.
 func (r *round) best(query, engine string, f figure) float64 {
@@ -97,28 +97,26 @@ func (r *report) median(of func(*round) float64) float64 {
 
 // column is one of the table.
 type column struct {
-	title string
-	of    func(r *round, query string) float64
-	peer  string // of a ratio
-	what  string // the name of the figure
+	title      string
+	of         func(r *round, query string) float64
+	isHeadline bool // a line below the table has its rounds
 }
 
 func (r *report) columns() (columns []column) {
 	if r.layouts != nil {
 		return workerColumns(r.layouts)
 	}
-	for _, f := range costFigures {
-		for _, engine := range append([]string{gstorm}, r.peers...) {
-			c := column{title: engine, of: func(r *round, query string) float64 { return r.best(query, engine, f) }}
-			if engine == gstorm {
-				c.title = fmt.Sprintf("%s, %s: %s", f.name, f.unit, engine)
-			}
-			columns = append(columns, c)
+	for _, f := range []figure{cpuTime, peakMemory} {
+		columns = append(columns, column{title: fmt.Sprintf("gstorm's %s, %s", f.name, f.unit), of: func(r *round, query string) float64 { return r.best(query, gstorm, f) }})
+	}
+	for _, peer := range r.peers {
+		compared := []figure{cpuTime, wallTime, peakMemory}
+		if peer == duckdb { // it has one thread and no state
+			compared = compared[:1]
 		}
-		for _, peer := range r.peers {
-			if f.ratios {
-				columns = append(columns, column{peer + " / gstorm", func(r *round, query string) float64 { return r.best(query, peer, f) / r.best(query, gstorm, f) }, peer, f.name})
-			}
+		for _, f := range compared {
+			ratio := func(r *round, query string) float64 { return r.best(query, peer, f) / r.best(query, gstorm, f) }
+			columns = append(columns, column{fmt.Sprintf("%s / gstorm, %s", peer, f.name), ratio, f.name == cpuTime.name})
 		}
 	}
 	return columns
@@ -140,7 +138,7 @@ func cell(x float64) string {
 	return figures.Number(x)
 }
 
-// table returns the medians of the rounds as Markdown, and a summary of each ratio.
+// table returns the medians of the rounds as Markdown, and a summary of the headline ratios.
 func (r *report) table() string {
 	var b strings.Builder
 	columns := r.columns()
@@ -151,7 +149,8 @@ func (r *report) table() string {
 		}
 		b.WriteString("\n")
 	}
-	fmt.Fprintf(&b, "%s, %d events, %d processors, medians of rounds: %d. A ratio above 1 is in favour of %s.\n\n", r.title, r.Events, r.Processors, len(r.Rounds), r.favours)
+	fmt.Fprintf(&b, "%s: %s events on %d processors, the median of %s. A ratio above 1 is in favour of %s.\n\n",
+		r.title, figures.Number(float64(r.Events)), r.Processors, stats.Quantity(len(r.Rounds), "round"), r.favours)
 	row("query", func(c column) string { return c.title })
 	row("---", func(column) string { return "---:" })
 	ofQuery := func(c column, q query) float64 { return r.median(func(of *round) float64 { return c.of(of, q.name) }) }
@@ -163,7 +162,7 @@ func (r *report) table() string {
 	})
 	b.WriteString("\n")
 	for _, c := range columns {
-		if c.peer == "" {
+		if !c.isHeadline {
 			continue
 		}
 		var means []string
@@ -171,7 +170,7 @@ func (r *report) table() string {
 			means = append(means, cell(r.geometricMean(c, &r.Rounds[i])))
 		}
 		slowest := slices.MinFunc(r.queries, func(a, b query) int { return cmp.Compare(ofQuery(c, a), ofQuery(c, b)) })
-		fmt.Fprintf(&b, "- %s, %s: geometric means of the rounds %s; slowest query %s with %s\n", c.title, c.what, strings.Join(means, ", "), slowest.name, cell(ofQuery(c, slowest)))
+		fmt.Fprintf(&b, "- %s: the geometric mean of each round is %s. The weakest query is %s with %s.\n", c.title, strings.Join(means, ", "), slowest.name, cell(ofQuery(c, slowest)))
 	}
 	return b.String()
 }

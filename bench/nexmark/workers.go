@@ -79,15 +79,13 @@ func workerColumns(layouts []layout) (columns []column) {
 		}
 	}
 	last := layouts[len(layouts)-1]
-	for _, f := range costFigures {
-		for _, l := range layouts {
-			columns = append(columns, column{title: fmt.Sprintf("%s, %s: %s", f.name, f.unit, l), of: of(l, f)})
-		}
-		for _, l := range layouts {
-			if f.ratios && l != last {
-				ratio := func(r *round, query string) float64 { return of(l, f)(r, query) / of(last, f)(r, query) }
-				columns = append(columns, column{fmt.Sprintf("%s / %s", l, last), ratio, l.String(), f.name})
-			}
+	for _, l := range layouts {
+		columns = append(columns, column{title: fmt.Sprintf("%s, %s, %s", l, wallTime.name, wallTime.unit), of: of(l, wallTime)})
+	}
+	for _, l := range layouts[:len(layouts)-1] {
+		for _, f := range []figure{wallTime, cpuTime, peakMemory} {
+			ratio := func(r *round, query string) float64 { return of(l, f)(r, query) / of(last, f)(r, query) }
+			columns = append(columns, column{fmt.Sprintf("%s / %s, %s", l, last, f.name), ratio, f.name == wallTime.name})
 		}
 	}
 	return columns

@@ -35,6 +35,8 @@ var (
 	skewed  = flag.Bool("skewed", false, "draw the keys from a Zipf distribution with exponent 1.1, not uniformly")
 	whole   = flag.Bool("whole", false, "restore the whole state, as one of several workers does")
 	dir     = flag.String("state", "", "the `DIRECTORY` of the checkpoints; required")
+	asJSON  = flag.Bool("json", false, "print a line of JSON for each phase")
+	table   = flag.String("table", "", "only print the medians of the lines of -json in `FILE`")
 	profile = flag.String("cpuprofile", "", "write a CPU profile to `FILE`")
 )
 
@@ -47,6 +49,9 @@ func main() {
 }
 
 func run() error {
+	if *table != "" {
+		return printTable(*table)
+	}
 	if *dir == "" {
 		return errors.New("-state is missing")
 	}
@@ -61,7 +66,7 @@ func run() error {
 		defer pprof.StopCPUProfile()
 	}
 	gcfloor.Set(gcfloor.Host)
-	source := &numbers{phase: beginPhase()}
+	source, startName := &numbers{phase: beginPhase()}, nameOfStart()
 	store, err := disk.Open(*dir, "spill")
 	if err != nil {
 		return err
@@ -75,14 +80,36 @@ func run() error {
 	}
 	w, err := host.New(host.Options{Plan: p, Logger: slog.Default(), Commits: inPlace{store}, Spill: &spill.Options{Budget: *budget << 20, Open: open}})
 	if err == nil {
-		source.phase.end("restore", 0)
+		source.phase.end(startName, 0)
 		err = w.Run(context.Background())
-		source.phase.end("update", *updates)
+		source.phase.end(nameOfUpdates(), *updates)
 	}
 	if err := errors.Join(err, store.Close()); err != nil {
 		return err
 	}
 	return check(source.emitted)
+}
+
+// nameOfStart returns the name of the first phase; "": there is no state to restore.
+func nameOfStart() string {
+	switch {
+	case !disk.Has(*dir):
+		return ""
+	case *whole:
+		return "a restart that restores all state"
+	}
+	return "a restart that reads in place"
+}
+
+// nameOfUpdates returns the name of the last phase; "": it is too short to measure.
+func nameOfUpdates() string {
+	switch {
+	case *updates <= 1:
+		return ""
+	case *skewed:
+		return "updates of keys with a Zipf distribution"
+	}
+	return "updates of uniform keys"
 }
 
 // inPlace sorts the state and reads it in place, as gstorm run does. It implements host.Commits and checkpoint.InPlaceStore.
@@ -114,7 +141,7 @@ func check(emitted uint64) error {
 	if err == nil && sum != emitted {
 		return fmt.Errorf("the state has counted %d tuples of %d", sum, emitted)
 	}
-	fmt.Printf("state: %d MB of keys and values\n", bytes>>20)
+	fmt.Fprintf(os.Stderr, "state: %d MB of keys and values\n", bytes>>20)
 	return err
 }
 
@@ -165,7 +192,7 @@ func (n *numbers) Next(_ context.Context, out *gstorm.SpoutCollector) error {
 	}
 	out.Emit(strconv.FormatUint(key*0x9e3779b97f4a7c15, 36)) // so that keys do not arrive in their order
 	if n.emitted++; n.emitted == *keys {
-		n.phase.end("insert", *keys)
+		n.phase.end("new keys", *keys)
 	}
 	return nil
 }
@@ -192,10 +219,12 @@ func beginPhase() *phase {
 	return p
 }
 
-// end prints the figures, and begins the next phase. The peak is that of the process so far, in the unit of Linux.
+// end prints the figures of a phase with a name, and begins the next phase. The peak is that of the process so far, in the unit of Linux.
 func (p *phase) end(name string, tuples uint64) {
 	next := beginPhase()
 	cpu := time.Duration(next.usage.Utime.Nano() + next.usage.Stime.Nano() - p.usage.Utime.Nano() - p.usage.Stime.Nano())
-	fmt.Printf("%s: %d tuples, %.1f s, %.1f s of CPU time, peak RSS %d MB\n", name, tuples, next.began.Sub(p.began).Seconds(), cpu.Seconds(), next.usage.Maxrss>>10)
+	if name != "" {
+		measurement{name, tuples, next.began.Sub(p.began).Seconds(), cpu.Seconds(), float64(next.usage.Maxrss >> 10)}.print()
+	}
 	*p = *next
 }
