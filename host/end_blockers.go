@@ -89,6 +89,7 @@ func (w *Worker) logEndBlocker(t *task.Task, what string, took time.Duration) {
 // endBlocker returns how the task keeps the run from ending. now is the time of Env.Clock.
 func (w *Worker) endBlocker(t *task.Task, now time.Duration) endBlocker {
 	state, s := t.Status(), w.children[t.ID].Inspect()
+	isBuiltin := t.Component.Implementation.Type == gstorm.BuiltinImplementation
 	switch {
 	case state == task.Stopped, state != task.Draining && !t.Ending() && !w.env.Drain.State().Requested():
 		return endBlocker{}
@@ -105,12 +106,11 @@ func (w *Worker) endBlocker(t *task.Task, now time.Duration) endBlocker {
 		if names := t.Background.Names(); names != "" {
 			return endBlocker{what: "it has waited for " + names}
 		}
-		isBuiltin := t.Component.Implementation.Type == gstorm.BuiltinImplementation
 		return endBlocker{what: "it has been closing", progress: t.SlowCalls.Load(), isUsual: isBuiltin}
 	case s.Busy > 0:
 		return endBlocker{what: "it has been in a handler", since: now - s.Busy}
 	case t.InFlight != nil && (t.Busy.Running() || t.InFlight.Len() > 0):
-		return endBlocker{what: "it has answered none of its tuples", progress: t.Inputs.Progress() + t.SlowCalls.Load()}
+		return endBlocker{what: "it has answered none of its tuples", progress: t.Inputs.Progress() + t.SlowCalls.Load(), isUsual: isBuiltin}
 	}
 	return endBlocker{}
 }

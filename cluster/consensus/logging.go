@@ -20,11 +20,22 @@ func bridge(to *slog.Logger) hclog.Logger {
 	return logger
 }
 
+// routine has the warnings that raft logs at each start or handover. The agent reports the outcome of an election itself.
+var routine = map[string]bool{
+	"peer has newer term, stopping replication":           true,
+	"heartbeat timeout reached, starting election":        true,
+	"no known peers, aborting election":                   true,
+	"not part of stable configuration, aborting election": true,
+	"Election timeout reached, restarting election":       true,
+	"failed to get previous log":                          true, // a new member, which the leader then sends its entries
+	"appendEntries rejected, sending older logs":          true,
+}
+
 type sink struct{ to *slog.Logger }
 
 // Accept logs a record of raft.
 func (s sink) Accept(_ string, level hclog.Level, message string, args ...any) {
-	if message == "peer has newer term, stopping replication" { // another member leads, for example after this one has handed over
+	if routine[message] {
 		level = hclog.Info
 	}
 	s.to.Log(context.Background(), min(slogLevel(level), highestLevel(args)), message, args...)

@@ -28,6 +28,7 @@ func TestStoppedMembersAreNoError(t *testing.T) {
 		{"failed to decode incoming command", raft.ErrTransportShutdown, "DEBUG"},
 		{"failed to make requestVote RPC", errors.New(raft.ErrRaftShutdown.Error()), "DEBUG"},
 		{"peer has newer term, stopping replication", nil, "DEBUG"},
+		{"heartbeat timeout reached, starting election", nil, "DEBUG"},
 		{"failed to commit logs", errors.New("no space left on device"), "ERROR"},
 		{"failed to commit logs", nil, "ERROR"},
 	} {

@@ -165,7 +165,7 @@ func TestStateInABucket(t *testing.T) {
 	add("")
 	counted(place)
 	must(last.Process.Signal(syscall.SIGTERM))
-	if err := last.Wait(); err != nil || !strings.Contains(lastLog.String(), "dead letters of counts are in "+place) {
+	if err := last.Wait(); err != nil || !strings.Contains(lastLog.String(), " in "+place+": gstorm dead-letters counts") {
 		t.Errorf("the last run ends with %v:\n%s", err, lastLog)
 	}
 	if left, _ := filepath.Glob(filepath.Join(temporary, "gstorm-bucket-*")); len(left) > 0 {

@@ -61,7 +61,7 @@ func TestDeadLettersOfAllLanguages(t *testing.T) {
 			t.Setenv("XDG_STATE_HOME", filepath.Join(folder, "state"))
 			t.Setenv("MENDED", mended)
 			r := harness.Begin(t, filepath.Join(folder, file), "--no-table")()
-			if trees := r.Summary.Trees; trees.Acked != 49 || trees.Failed != 3 || !strings.Contains(r.Stderr, "1 dead letters of poison are in "+folder) {
+			if trees := r.Summary.Trees; trees.Acked != 49 || trees.Failed != 3 || !strings.Contains(r.Stderr, "1 dead letter of poison is in "+folder) {
 				t.Errorf("%+v\n%s", trees, harness.LastLines(r.Stderr, 20))
 			}
 			all := ownLetters(t, "poison")

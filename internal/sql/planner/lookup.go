@@ -56,7 +56,9 @@ func (p *planner) lookup(left, right *relation, s *source, on []*term) *relation
 	} else {
 		r.key = nil
 	}
-	p.Unbounded = append(p.Unbounded, syntax.Name{At: s.right.At, Text: "the table of FOR SYSTEM_TIME AS OF is kept whole"})
+	if !p.readsOnlyFiniteTables(right.node) {
+		p.Unbounded = append(p.Unbounded, syntax.Name{At: s.right.At, Text: "the table of FOR SYSTEM_TIME AS OF is kept whole"})
+	}
 	r.node = p.joinNode(step, "Temporal join", left, right, on)
 	return r
 }

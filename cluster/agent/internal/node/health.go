@@ -17,26 +17,30 @@ type contact struct {
 	mu   sync.Mutex // guards all below
 	met  bool       // the leader has answered since the start
 	lost time.Time  // when reports began to fail; zero: the last one was answered
+	told bool       // failed has reported the present outage
 	over bool       // the agent is ending
 }
 
-// answered notes an answer of the leader, and reports whether it is the first one after a failure.
+// answered notes an answer of the leader, and reports whether it ends an outage that failed has reported.
 func (c *contact) answered() (again bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	again = !c.lost.IsZero()
-	c.met, c.lost = true, time.Time{}
+	again = c.told
+	c.met, c.lost, c.told = true, time.Time{}, false
 	return again
 }
 
-// failed notes that a report was not answered, and reports whether the one before it was answered.
-func (c *contact) failed(now time.Time) (first bool) {
+// failed notes that a report was not answered, and reports once for each outage that the user should know of it. An agent that has just
+// started first waits for an election.
+func (c *contact) failed(now time.Time) (isNews bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if first = c.lost.IsZero(); first {
+	if c.lost.IsZero() {
 		c.lost = now
 	}
-	return first
+	isNews = !c.told && (c.met || now.Sub(c.lost) >= leaderGrace)
+	c.told = c.told || isNews
+	return isNews
 }
 
 // end notes that the agent makes no more reports.

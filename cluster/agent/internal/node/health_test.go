@@ -16,7 +16,9 @@ func TestAnAgentIsReadyWhileItsLeaderAnswers(t *testing.T) {
 		}
 	}
 	ready("at the start", false)
-	c.failed(now)
+	if c.failed(now) || !c.failed(now.Add(leaderGrace)) {
+		t.Error("at the start, a failure is only news after the time for an election")
+	}
 	ready("when nobody has answered yet", false)
 	if !c.answered() || c.answered() {
 		t.Error("of two answers after a failure the first is news")

@@ -137,12 +137,12 @@ func (n *Node) Run(ctx context.Context) error {
 		if errors.Is(err, errNewReport) || ctx.Err() != nil {
 			continue
 		}
-		first := n.contact.failed(time.Now())
+		isNews := n.contact.failed(time.Now())
 		if misconfigured := misconfigured(err); misconfigured != nil {
 			if n.member.LogLimit.Allow("unfit " + misconfigured.Error()) {
 				n.member.Log.Error("this agent and the leader do not accept each other as members of the cluster; trying again", "error", misconfigured)
 			}
-		} else if first {
+		} else if isNews {
 			n.member.Log.Warn("the leader can't be reached; the workers on this node run on as long as they have leases", "error", err)
 		}
 		select {

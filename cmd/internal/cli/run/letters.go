@@ -114,6 +114,9 @@ func (e *Execution) tellLetters(in *remote) {
 			options = "--state " + place
 		}
 		text := fmt.Sprintf("%d dead letters of %s are in %s: gstorm dead-letters %[2]s %[4]s lists them", len(all), e.plan.Topology, place, options)
+		if len(all) == 1 {
+			text = fmt.Sprintf("1 dead letter of %s is in %s: gstorm dead-letters %[1]s %[3]s lists it", e.plan.Topology, place, options)
+		}
 		if _, most := e.outline().Bounds(); most > 0 && len(all) >= (most+1)/2 {
 			text += "; further bad or late input gets no dead letter until you replay or drop some, or raise " + gstorm.RetryDeadLetters
 		}

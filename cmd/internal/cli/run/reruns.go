@@ -21,12 +21,20 @@ func (e *Execution) tellOfOpenWindows(end *stats.Snapshot) {
 		for _, o := range all[id] {
 			if j := o.Join; j != nil && j.Bounded && j.Stored != [2]uint64{} {
 				rows := cmp.Or(j.Waiting, j.Stored[0]+j.Stored[1]) // a temporal join stores its versions
-				e.options.say(id + " keeps " + stats.Quantity(int(rows), "row") + " of a join; its last results wait until each source has later rows")
+				e.options.say(e.placeOf(id) + " keeps " + stats.Quantity(int(rows), "row") + " of a join; its last results wait until each source has later rows")
 			} else if o.Windows != nil {
-				e.options.say(id + " keeps " + describeOpen(o.Windows) + e.describeSources(id))
+				e.options.say(e.placeOf(id) + " keeps " + describeOpen(o.Windows) + e.describeSources(id))
 			}
 		}
 	}
+}
+
+// placeOf returns the id of a component after the line that declares it.
+func (e *Execution) placeOf(id string) string {
+	if c := e.plan.Component(id); c != nil {
+		return strings.TrimSpace(c.At.String() + " " + id)
+	}
+	return id
 }
 
 // describeSources returns the end of the line about a bolt's windows: nothing, unless several spouts decide its watermark.

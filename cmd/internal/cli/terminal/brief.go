@@ -12,10 +12,10 @@ import (
 )
 
 // WriteBrief writes the summary of a healthy run of a topology in a few lines: what its spouts have read, and what its last bolts have got.
-// For any other run it is WriteSummary.
+// For any other run it is WriteSummary, with the steps of flows by the lines that declare them.
 func WriteBrief(w io.Writer, s stats.Snapshot, t *gstorm.Topology, style SummaryStyle) error {
 	if !isHealthy(&s) {
-		return WriteSummary(w, s, style)
+		return WriteSummary(w, withPlacesOfSteps(s, t), style)
 	}
 	p := palette(style.Colour)
 	var b strings.Builder
@@ -35,6 +35,17 @@ func WriteBrief(w io.Writer, s stats.Snapshot, t *gstorm.Topology, style Summary
 		return fmt.Errorf("write summary: %w", err)
 	}
 	return nil
+}
+
+// withPlacesOfSteps returns a snapshot in which the generated id of each step follows its file and line.
+func withPlacesOfSteps(s stats.Snapshot, t *gstorm.Topology) stats.Snapshot {
+	s.Components = slices.Clone(s.Components)
+	for i := range s.Components {
+		if c := t.Component(s.Components[i].ID); c != nil && strings.Contains(c.ID, ".") {
+			s.Components[i].ID = strings.TrimSpace(c.At.String() + " " + c.ID)
+		}
+	}
+	return s
 }
 
 // isHealthy reports whether a run has ended without any failure, and has left nothing undone.
