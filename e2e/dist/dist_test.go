@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -155,6 +156,7 @@ func TestWhatCannotBeBuiltGetsOneMessage(t *testing.T) {
 type machine struct {
 	root    string // of the checkout
 	release string
+	path    string // a directory with all other programs
 	env     []string
 }
 
@@ -168,8 +170,8 @@ func newMachine(t *testing.T) *machine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, repository := &machine{root: root, release: t.TempDir()}, t.TempDir()
-	m.env = append(os.Environ(), "PATH="+pathWithout(t, "go", "gstorm"), "GSTORM=", "PYTHONPATH=", "VIRTUAL_ENV=", "BUILT="+built, "DIST="+m.release,
+	m, repository := &machine{root: root, release: t.TempDir(), path: pathWithout(t, "go", "gstorm")}, t.TempDir()
+	m.env = append(os.Environ(), "GSTORM=", "PYTHONPATH=", "VIRTUAL_ENV=", "BUILT="+built, "DIST="+m.release,
 		"REPOSITORY="+repository, "PYTHON="+filepath.Join(libraries.Find(t, "packaging"), "bin", "python"))
 
 	// The repository has the working tree's files, so that the test sees edits that are not committed.
@@ -196,18 +198,23 @@ func (m *machine) sh(t *testing.T, dir, command string) string {
 	t.Helper()
 	var stderr strings.Builder
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", command)
-	cmd.Dir, cmd.Stderr = dir, &stderr
-	cmd.Env = append([]string(nil), m.env...)
-	for name, folder := range map[string]string{
-		"GEM_HOME": "gems", "BUNDLE_USER_HOME": "bundler", "npm_config_cache": "npm", "XDG_CACHE_HOME": "cache", "XDG_STATE_HOME": "state",
-	} {
-		cmd.Env = append(cmd.Env, name+"="+filepath.Join(dir, folder))
-	}
+	cmd.Dir, cmd.Stderr, cmd.Env = dir, &stderr, m.envIn(dir)
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%s: %v\n%s%s", command, err, out, stderr.String())
 	}
 	return string(out)
+}
+
+// envIn returns the variables of a command whose packages and caches are in dir. first are directories for the beginning of its PATH.
+func (m *machine) envIn(dir string, first ...string) []string {
+	env := append(slices.Clone(m.env), "PATH="+strings.Join(append(first, m.path), ":"))
+	for name, folder := range map[string]string{
+		"GEM_HOME": "gems", "BUNDLE_USER_HOME": "bundler", "npm_config_cache": "npm", "XDG_CACHE_HOME": "cache", "XDG_STATE_HOME": "state",
+	} {
+		env = append(env, name+"="+filepath.Join(dir, folder))
+	}
+	return env
 }
 
 // pathWithout returns a directory with links to the programs of the PATH, except the named ones.
