@@ -111,9 +111,9 @@ func (f *files) divide(inOrder []string) {
 	f.order = merge.NewOrder(f.inOrder, ranks, f.partitionHost(), mostBegun, f.firstTime)
 }
 
-// partitionHost returns the host for merge.NewOrder. With one file, the task itself is the partition.
+// partitionHost returns the host for merge.NewOrder. With one file, the task itself is usually the partition.
 func (f *files) partitionHost() eventtime.Files {
-	if len(f.all) == 1 {
+	if f.host == nil || len(f.all) == 1 && !f.host.AwaitsFinish() {
 		return nil
 	}
 	return f.host
@@ -385,7 +385,7 @@ func (f *files) latest(name string) int64 {
 	if f.host == nil {
 		return 0
 	}
-	if len(f.all) == 1 { // see partitionHost
+	if f.partitionHost() == nil {
 		name = ""
 	}
 	return f.host.Latest(name)

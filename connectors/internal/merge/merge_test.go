@@ -17,6 +17,8 @@ type host struct {
 	entered []string
 }
 
+func (h *host) AwaitsFinish() bool { return false }
+
 func (h *host) TimeOf(values []any) (int64, bool) { return values[0].(int64), true }
 func (h *host) Finish()                           {}
 func (h *host) Enter(name string, others int64) {

@@ -48,6 +48,9 @@ func (f *files) Enter(name string, others int64) {
 	f.reading, f.name, f.of.tracker.Ceiling = true, name, others
 }
 
+// AwaitsFinish implements eventtime.Files.
+func (f *files) AwaitsFinish() bool { return f.of.hasUnsortedVersions }
+
 // Latest implements eventtime.Files.
 func (f *files) Latest(name string) int64 { return max(f.of.watermarks.marks.LatestOf(name), 0) }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/tables"
 	"github.com/gstorm/gstorm/internal/query/sharing"
@@ -163,7 +164,7 @@ func planEdits(stored *Inventory, version *plan.Plan, edits []edit, live bool) (
 			made.Warnings = append(made.Warnings, e.flag()+" is ignored, because there is no stored state: each spout starts where its options say")
 		}
 		if e.rebuilds() && !e.stamped && slices.Contains(before.Done, e.key) && !made.hasRebuildOf(e.from.component) {
-			made.Warnings = append(made.Warnings, e.flag()+" was applied to this code before, and is ignored: to rebuild once more, first run without it")
+			made.Warnings = append(made.Warnings, e.flag()+" was applied to this code before, and is ignored: to rebuild once more, first run without it, or add --set "+gstorm.RebuildID+" with a new value")
 		}
 	}
 	if made.rebuild != nil && !made.begins {

@@ -50,6 +50,7 @@ func (v *verification) repairUncompared() {
 		case mayBeRestored && o.storingSink != "":
 			v.writeStoredRows(o)
 		case mayBeRestored && o.hasGaps:
+			v.report.IsRefused = true
 			o.Notes = append(o.Notes, "its database was restored, so the repair does not start if this sink has lost a batch too. Restore its input, and verify again. "+
 				"If that input is gone for good, run the repair from a savepoint, as its error says: the rows that this table has lost then stay missing")
 		case mayBeRestored:

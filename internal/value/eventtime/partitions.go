@@ -30,6 +30,8 @@ type Files interface {
 	Idle(part string)
 	// Finish says that all known files were read.
 	Finish()
+	// AwaitsFinish reports whether the watermark stands until Finish, so that a spout calls these methods also if it has only one file.
+	AwaitsFinish() bool
 }
 
 // FileSpout is a spout that reads several files.
