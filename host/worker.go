@@ -125,8 +125,7 @@ func New(o Options) (*Worker, error) {
 // needsRedelivery reports whether a component needs failed tuples to be given to their bolt again, in place of a replay from the spout.
 func needsRedelivery(c plan.Component) bool {
 	hasState := c.Config[gstorm.States] != nil || c.Revision() == rowkind.Always || c.IsSharedView()
-	keepsCallsInOrder := c.OrdersCalls() && c.IsSQLFunction()
-	return hasState || keepsCallsInOrder || c.HasErrorRules()
+	return hasState || c.OrdersCalls() || c.HasErrorRules()
 }
 
 // chooseMode decides whether the run is plain, stateful or checkpointed.

@@ -291,6 +291,9 @@ func (r *renaming) lose(s *followedFile, was followedPlace) error {
 	if s.adopted == "" { // see adoptFollowed
 		return nil
 	}
+	if r.isReplacedUpload(was) { // files.open reports it
+		return nil
+	}
 	r.rotated[filepath.Clean(was.Name)] = true
 	var stored followedPlace
 	_ = json.Unmarshal(r.stored[was.Name], &stored) // restore has checked it
@@ -313,6 +316,17 @@ func (r *renaming) lose(s *followedFile, was followedPlace) error {
 	}
 	r.search.bury(was)
 	return nil
+}
+
+// isReplacedUpload reports whether a file that was read to its end, and that has arrived compressed, has other content now.
+func (r *renaming) isReplacedUpload(was followedPlace) bool {
+	e := r.found[was.Name]
+	if e == nil || !e.matched || was.Size == 0 {
+		return false
+	}
+	plain := e.logName()
+	isOnlyCompressed := plain != filepath.Clean(e.name) && plain == filepath.Clean(logname.Uncompressed(e.name))
+	return isOnlyCompressed && !logname.IsLog(plain) && !r.known[plain]
 }
 
 // add gives a new file of a log a position. A name alone does not make it a rotated file: it may be a backup, or another export.

@@ -121,6 +121,9 @@ func (t *Task) BlockedInFlight() map[string][]uint64 {
 // FailTuple answers a tuple in flight that its component has failed. id is its ID if the component returns the later tuples of its
 // key (multilang.FeatureOrder), in which case the tuple may be one of these; otherwise 0.
 func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
+	if cause != nil && !f.Input.Tick {
+		t.checksOrder.Do(t.warnOfOvertaking)
+	}
 	if f.Again == nil || f.Input.Tick || t.RefusesRecord(cause) {
 		t.Answers.Answer(f, cause)
 		return
@@ -146,6 +149,14 @@ func (t *Task) FailTuple(f *intake.Tuple, cause *acker.Cause, id uint64) {
 		cause.GivenUp = f.Again.Counted()
 	}
 	t.Answers.GiveUp(f.Input, &f.Lineage, cause)
+}
+
+// warnOfOvertaking names a table in which the retry of a failed tuple can replace a newer row.
+func (t *Task) warnOfOvertaking() {
+	if table := t.Env.Plan.OvertakenIn(t.Component); table != nil {
+		t.Log.Warn(fmt.Sprintf("later tuples overtake a failed one here, so its retry replaces their row in %s if they have its key. "+
+			"A step of a flow keeps that order if its input has the key, and so does a bolt with state", table.ID))
+	}
 }
 
 // RefusesRecord reports whether a sink has failed a batch because its record disagrees with the checkpoint. The failure is not retried: it goes

@@ -77,6 +77,7 @@ type Task struct {
 	looseBefore     atomic.Uint64          // see BoundLoose
 	releasing       atomic.Bool            // tuples may have left Redeliveries, and are not in flight yet
 	poison          redelivery.Poison
+	checksOrder     sync.Once      // see warnOfOvertaking
 	writesGroups    bool           // the component is the process of a sink, and only gets the groups of its outbox
 	chunks          *stored.Chunks // only checkpoints use this and the next two
 	queued          storedQueue

@@ -23,7 +23,7 @@ import (
 // unless it would have to know the settings of a spout.
 func convertsInputs(c *plan.Component) bool {
 	isQuery := c.Implementation.Type == gstorm.BuiltinImplementation && c.Implementation.Name == "sql"
-	return c.Floor != nil || slices.ContainsFunc(c.Typed, func(in plan.TypedInput) bool { return !isQuery || in.TimeFormat != nil })
+	return c.Floor != nil || slices.ContainsFunc(c.Typed, func(in plan.TypedInput) bool { return !isQuery || in.TimeFormat != nil || in.Zone != nil })
 }
 
 // typedSource is a sender of tuples, as one task converts them.

@@ -66,6 +66,7 @@ func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*
 	r.warnOfPartialInput(others)
 	r.warnOfEarlierChanges()
 	r.warnOfFlushedWindows()
+	r.warnOfEndedTime()
 	r.noteOffers()
 	slices.SortStableFunc(r.Rows, func(a, b Row) int { return strings.Compare(a.State, b.State) })
 	return r.Plan, r.parts

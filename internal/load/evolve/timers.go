@@ -20,6 +20,21 @@ func (h *holdings) addTimers(value json.RawMessage) {
 	}
 }
 
+// warnOfEndedTime names the timers and patterns for which the last run has taken the end of its input for the end of time.
+func (r *rebuilding) warnOfEndedTime() {
+	for _, c := range r.version.Components {
+		if !r.stored(c.ID).ended || !r.hasEventTime(c.ID) || r.branch[c.ID] || r.startsEmpty(c.ID) {
+			continue
+		}
+		const format = "%s has %s when the last run reached the end of its input, so results that need the rows of both runs are wrong or missing: run a job that continues with --catch-up"
+		if c.HasTimers() {
+			r.Warnings = append(r.Warnings, fmt.Sprintf(format, c.ID, "fired all its timers"))
+		} else if r.part(c.ID).Kind == "match" || r.traitsOf(c.ID).Matches {
+			r.Warnings = append(r.Warnings, fmt.Sprintf(format, c.ID, "ended its partial matches"))
+		}
+	}
+}
+
 // warnOfTimers names the stored timers of a part for which its successor has no callback.
 func (d *deciding) warnOfTimers(o, n *part) {
 	stored := cmp.Or(d.inv.components[o.ID], &holdings{}).timers

@@ -22,6 +22,8 @@ type TypedInput struct {
 	// TimeField is the TIMESTAMP field from which a spout reads its event time with a format or a zone, which is TimeFormat; "": there is none.
 	TimeField  string
 	TimeFormat *eventtime.Format
+	// Zone reads the other TIMESTAMP fields of a spout whose event time has a zone; nil: they are in UTC.
+	Zone *eventtime.Format
 }
 
 // findTypedInputs sets Typed for all components.
@@ -42,6 +44,9 @@ func (p *Plan) findTypedInputs() {
 			input := TypedInput{From: in.From, Stream: in.StreamID(), Types: types, Keys: keys}
 			input.Builtin = cmp.Or(p.Component(c.ReadsStateOf()), c).Implementation.Type == gstorm.BuiltinImplementation
 			input.TimeField, input.TimeFormat = p.timeFormat(p.Component(in.From), types, map[string]bool{})
+			if from := p.Component(in.From); from.Kind == gstorm.SpoutKind {
+				input.Zone = zoneOf(from)
+			}
 			c.Typed = append(c.Typed, input)
 		}
 	}
@@ -90,6 +95,16 @@ func (p *Plan) timeFormat(c *Component, types gstorm.Types, seen map[string]bool
 	return field, format
 }
 
+// zoneOf returns the format of the usual spellings in the zone of a spout; nil: it has none.
+func zoneOf(spout *Component) *eventtime.Format {
+	zone, _ := spout.Config[gstorm.TimeZone].(string)
+	if zone == "" {
+		return nil
+	}
+	format, _ := eventtime.NewFormat("", zone) // validation reports the error
+	return format
+}
+
 // TypedInput returns the typed input for a stream, or nil if the component gets that stream's tuples as they are.
 func (c *Component) TypedInput(from, stream string) *TypedInput {
 	i := slices.IndexFunc(c.Typed, func(in TypedInput) bool { return in.From == from && in.Stream == stream })
@@ -114,6 +129,11 @@ func (c *Component) converterOfTypes(source *gstorm.Source) *typed.Converter {
 		return nil
 	}
 	converter := typed.NewConverter(source.Fields, in.Types, in.Keys, in.Builtin)
+	for name := range in.Types {
+		if converter != nil && in.Zone != nil && typed.Of(in.Types, name).Kind == value.TimestampKind {
+			converter.ReadTimesBy(name, in.Zone)
+		}
+	}
 	if converter != nil && in.TimeFormat != nil {
 		converter.ReadTimesBy(in.TimeField, in.TimeFormat)
 	}

@@ -58,7 +58,7 @@ func set(c *gstorm.Component, key string, value any) {
 	c.Config = c.Config.Merge(gstorm.Config{key: value})
 }
 
-// Settle sets gstorm.StreamKind, gstorm.StreamKey, gstorm.NetChanges and gstorm.TimeRevises, and gstorm.OrderKey for the steps before a table.
+// Settle sets gstorm.StreamKind, gstorm.StreamKey, gstorm.NetChanges and gstorm.TimeRevises, and gstorm.OrderKey for the steps before a table or state.
 // It is called after gstorm.Topology.SettleBuiltins, and returns the mistakes. It replaces the maps of components, but changes none.
 func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Problems) {
 	g := newGraph(t, builtins)
@@ -91,8 +91,7 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 			g.decideNetChanges(c)
 		}
 	}
-	g.keepOrderOfKeys()
-	return slices.Concat(problems, g.sharedTargets(), g.staleLookups())
+	return slices.Concat(problems, g.keepOrderOfKeys(), g.readLogsInOrder(), g.sharedTargets(), g.staleLookups())
 }
 
 // sharedTargets warns of sinks that apply changes to different columns of one table, because a delete by either removes the whole row.

@@ -3,6 +3,7 @@ package typing
 import (
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/model/typed"
@@ -119,6 +120,23 @@ func (s *settling) checkStreams(c *gstorm.Component) {
 		}
 		s.report(gstorm.Warning, c, c.At, "%s is a stream with the one field %s, and nobody subscribes to it. If it should be a field with a type, "+
 			"write a class, or the type of SQL in capitals, such as \"DECIMAL\"", id, fields[0])
+	}
+}
+
+// checkArguments warns of a function of SQL that gets a column with decimal places as a float. One in Python may have an annotation that
+// makes it exact, which only its process knows.
+func (s *settling) checkArguments(c *gstorm.Component, language string) {
+	const arguments = "arguments" // see spec/sql.md
+	file := c.Implementation.File
+	isPython := strings.HasSuffix(file, ".py") || file == "" && language == "python"
+	if !strings.HasSuffix(c.ID, "()") || len(c.Inputs) != 1 || isPython {
+		return
+	}
+	for i, argument := range typed.Of(s.streamOf(c.Inputs[0]).Inferred, arguments).Fields {
+		if t := argument.Type; t.Kind == value.Exact && t.Precision > 0 && t.Scale > 0 {
+			s.report(gstorm.Warning, c, c.At, "argument %d is a %s and arrives as a float, so that 19.99 * 100 is less than 1999: write SET 'types' = 'true' before the query to get an exact decimal", i+1, t)
+			return
+		}
 	}
 }
 

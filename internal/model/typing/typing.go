@@ -33,6 +33,7 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) gstorm.Problems {
 	for i := range t.Components {
 		s.tag(&t.Components[i])
 		s.checkStreams(&t.Components[i])
+		s.checkArguments(&t.Components[i], t.Language)
 	}
 	return s.problems
 }

@@ -25,6 +25,7 @@ type Traits struct {
 	Key      []string // the fields that identify a row of an updating result; nil: none are known
 	Windows  bool     // its results are those of windows
 	Delays   bool     // rows wait for the watermark, or for later rows
+	Matches  bool     // it has MATCH_RECOGNIZE
 	// TimedByInput says that other rows decide at which watermark a result is emitted.
 	TimedByInput bool
 	// OnlyLooksUp says that the whole state of its query is the current rows of tables that it looks up, or what it computes from these.
@@ -228,8 +229,10 @@ func (t *Traits) add(n *operator.Node) {
 		t.Accumulates, ttl = true, step.TTL
 	case *operator.Sorter:
 		t.Delays = true
-	case *operator.Lead, *operator.Match:
+	case *operator.Lead:
 		t.Delays, t.TimedByInput = true, true
+	case *operator.Match:
+		t.Delays, t.TimedByInput, t.Matches = true, true, true
 	case *operator.Sessions:
 		t.Windows, t.TimedByInput = true, true
 	case *operator.Lookup:
