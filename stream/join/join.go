@@ -50,10 +50,11 @@ func (r *Row) name() Name { return Name{r.group.key, r.side, r.At, r.number, r.d
 
 // group has the rows of a key that are in memory.
 type group struct {
-	key   string
-	rows  int
-	sides [][]*Row // those that were taken, by side and time
-	had   uint64   // a bit for each side of which it has had a row
+	key    string
+	rows   int
+	sides  [][]*Row // those that were taken, by side and time
+	former []*Row   // the versions of its tables that are not current; see Join.keepsVersions
+	had    uint64   // a bit for each side of which it has had a row
 }
 
 // Join keeps rows as long as they can become a part of a result.
@@ -72,11 +73,12 @@ type Join struct {
 	changed []*Row // since the last save
 	result  []*Row // scratch
 
-	operations     []int // by side: the place of the field that marks a delete, or -1; nil: no side has one
-	newestOfTables int64 // the highest time at which a row of a table is due
+	keepsVersions  []bool // by side: former versions stay; nil: none do
+	operations     []int  // by side: the place of the field that marks a delete, or -1; nil: no side has one
+	newestOfTables int64  // the highest time at which a row of a table is due
 
 	onMiss      func(key string, at int64) // is called for a row that is dropped because a table lacks its key; may be nil
-	onBackdated func(key string)           // is called for a row of a table that is valid from a time that the join has passed; may be nil
+	onBackdated func(key string, at int64) // is called for a row of a table that is valid from a time that the join has passed; may be nil
 
 	spilled *spilled // nil: rows stay in memory
 	runs
@@ -124,7 +126,7 @@ func (j *Join) AddMarked(side int, key string, at, watermark int64, values []any
 	} else if !j.replace(r) {
 		return false
 	} else if isInTime := at >= watermark; isInTime && j.onBackdated != nil {
-		j.onBackdated(key)
+		j.onBackdated(key, at)
 	}
 	if j.saving {
 		j.change(r)
@@ -242,7 +244,7 @@ func (j *Join) take(r *Row, emit func(int64, []*Row)) {
 		found := true
 		for side := range rows {
 			if side != r.side {
-				rows[side] = j.visible(j.current(r.group, side))
+				rows[side] = j.visible(j.partnerOf(r, side))
 			}
 			found = found && rows[side] != nil
 		}
@@ -268,6 +270,15 @@ func (j *Join) take(r *Row, emit func(int64, []*Row)) {
 		j.due = append(j.due, r)
 	}
 	j.combine(r.At, rows, 1, false, emit)
+}
+
+// partnerOf returns the row of a table with which a row is joined; nil: none. A table that keeps no versions has only its current row.
+func (j *Join) partnerOf(r *Row, table int) *Row {
+	if !j.keepsVersionsOf(table) {
+		return j.current(r.group, table)
+	}
+	version, _ := j.versionAt(r.group, table, r.due())
+	return version
 }
 
 // lonely emits the results of a row of the first side for which some side has no row.
@@ -324,7 +335,7 @@ func (j *Join) current(g *group, side int) *Row {
 	return r
 }
 
-// replace puts a row into its table, and removes the one before. It reports false if the table has a newer one, which stays.
+// replace puts a row into its table, in place of the one before. It reports false if the row is dropped, because the table has a newer one.
 func (j *Join) replace(r *Row) bool {
 	of, before := &r.group.sides[r.side], j.current(r.group, r.side)
 	if before == nil {
@@ -332,11 +343,11 @@ func (j *Join) replace(r *Row) bool {
 		return true
 	}
 	if before.At > r.At {
-		j.remove(r)
-		return false
+		j.supersede(r)
+		return j.keepsVersionsOf(r.side)
 	}
 	(*of)[0] = r
-	j.remove(before)
+	j.supersede(before)
 	return true
 }
 
@@ -404,7 +415,7 @@ func (j *Join) Save(put func(name Name, values []any) error) error {
 		j.saving = true
 		j.changed = slices.Clone(j.waiting)
 		for _, g := range j.groups {
-			j.changed = append(j.changed, slices.Concat(g.sides...)...)
+			j.changed = append(append(j.changed, slices.Concat(g.sides...)...), g.former...)
 		}
 	}
 	first := j.saveSpilled(put)

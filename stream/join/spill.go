@@ -22,7 +22,7 @@ type spilled struct {
 	disk *spill.Disk
 	// The disk's part of the lists of Join, by Join.orderKey. Only waiting has values.
 	waiting, taken, due *spill.Queue
-	rows                *spill.Space  // the values of taken rows, by rowKey; or the rows of tables, by sideKey
+	rows                *spill.Space  // the values of taken rows, by rowKey; or the rows of tables, by sideKey, and their former versions, by rowKey
 	held                map[Name]*Row // taken rows whose place is on disk, but that are not saved yet, or whose values can't spill
 	gone                *spill.Log    // the order keys of saved rows that are not needed any more
 
@@ -35,6 +35,7 @@ type spilled struct {
 
 	written bool    // a row has spilled
 	newest  []int64 // by side, the time of the latest taken row that has spilled
+	former  int     // number of their former versions on disk
 	tables  int     // number of the rows of tables that are only on disk
 
 	resident, pending int64 // estimated bytes: of the rows in groups, and of Join.changed
@@ -58,7 +59,7 @@ func (s *spilled) len() int {
 	if s == nil {
 		return 0
 	}
-	return s.waiting.Len() + s.taken.Len() + s.tables
+	return s.waiting.Len() + s.taken.Len() + s.tables + s.former
 }
 
 // count accounts for a row that has come into memory.
@@ -153,6 +154,7 @@ func (j *Join) evict(share float64, force bool) {
 			if left <= 0 {
 				return
 			}
+			j.evictFormer(g)
 			for side, of := range g.sides {
 				if len(of) > 0 && j.evictCurrent(of[0]) {
 					g.sides[side], s.tables, left = nil, s.tables+1, left-1

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -17,6 +18,7 @@ import (
 	"github.com/gstorm/gstorm"
 	"github.com/gstorm/gstorm/internal/spill"
 	"github.com/gstorm/gstorm/internal/spill/spilltest"
+	"github.com/gstorm/gstorm/internal/value/eventtime"
 	"github.com/gstorm/gstorm/stream/join"
 )
 
@@ -27,6 +29,7 @@ type task struct {
 	sources         []gstorm.Source
 	store           *spilltest.Store // nil: there is no budget
 	checkpointed    bool
+	finite          []bool // see eventtime.VersionedBolt. The stream late has no subscriber then
 	bolt            gstorm.Bolt
 	stored          map[string]string
 	at, watermark   int64
@@ -56,7 +59,12 @@ func (h *task) start(order []string, evictEvery int) error {
 		h.store = &spilltest.Store{}
 		h.bolt.(spill.Keeper).SpillTo(h.store.Disk(), h.checkpointed)
 	}
-	err = h.bolt.(gstorm.Opener).Open(context.Background(), &gstorm.TaskContext{Tasks: 1, Sources: h.sources, Subscribers: map[string][]string{"late": {"late"}}})
+	opened := &gstorm.TaskContext{Tasks: 1, Sources: h.sources, Subscribers: map[string][]string{"late": {"late"}}}
+	if h.finite != nil {
+		opened.Subscribers = nil
+	}
+	err = h.bolt.(gstorm.Opener).Open(context.Background(), opened)
+	h.bolt.(eventtime.VersionedBolt).KeepVersions(h.finite)
 	for i, key := range order {
 		if err = errors.Join(err, h.bolt.(gstorm.Keeper).RestoreState(key, json.RawMessage(h.stored[key]))); i%evictEvery == evictEvery-1 {
 			err = errors.Join(err, h.evict(0.5))
@@ -194,6 +202,43 @@ func TestSpillingChangesNothing(t *testing.T) {
 		}
 		if keys, _, _ := got.store.Counts(); keys > 0 && options["table"] == nil {
 			t.Fatalf("%d records are left on disk", keys)
+		}
+	})
+}
+
+// However late a row is, it gets the version of its time from a finite table, through evictions and restarts.
+func TestALateRowFindsItsVersionInAFiniteTable(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		h := newTask(map[string]any{"table": "b"}, []any{"a", "b"}, &spilltest.Store{}, true)
+		h.finite = []bool{false, true}
+		must := func(err error) {
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		versions := map[string]map[int64]int{"x": {2: -1}, "xy": {2: -2}}
+		must(errors.Join(h.start(nil, 1), h.give(1, 2, 0, "x", -1), h.give(1, 2, 0, "xy", -2), h.advance(100)))
+		for i := range rapid.IntRange(10, 80).Draw(t, "steps") {
+			key, at := rapid.SampledFrom([]string{"x", "xy"}).Draw(t, "key"), rapid.Int64Range(2, 30).Draw(t, "at")
+			switch n := rapid.IntRange(0, 9).Draw(t, "step"); {
+			case n < 3:
+				versions[key][at] = i
+				must(h.give(1, at, 0, key, i))
+			case n < 6:
+				valid := slices.Max(slices.DeleteFunc(slices.Collect(maps.Keys(versions[key])), func(from int64) bool { return from > at }))
+				h.results = nil
+				must(h.give(0, at, 0, key, "row"))
+				if want := regexp.MustCompile(fmt.Sprintf(`"row", "?%d"?}$`, versions[key][valid])); len(h.results) != 1 || !want.MatchString(h.results[0]) {
+					t.Fatalf("the row of %s at %d gives %q, want %v", key, at, h.results, want)
+				}
+			case n < 8:
+				must(h.evict(1))
+			case n < 9:
+				must(h.save())
+			default:
+				must(h.save())
+				must(h.start(rapid.Permutation(slices.Sorted(maps.Keys(h.stored))).Draw(t, "order"), rapid.IntRange(1, 5).Draw(t, "every")))
+			}
 		}
 	})
 }

@@ -36,15 +36,17 @@ func (b *bolt) warnOfMiss(key string, at int64) {
 	if b.loading.isLive {
 		b.keyTypes.log.Warn(eventtime.MissWarning, "key", key)
 	} else if !b.join.looksUp {
-		b.keyTypes.log.Warn(eventtime.NoVersionWarning, "key", key, "at", time.UnixMilli(at).UTC().Format(time.RFC3339))
+		b.keyTypes.log.Warn(eventtime.NoVersionWarning, "key", key, "at", timeText(at))
 	}
 }
 
-func (b *bolt) warnOfBackdated(key string) {
+func (b *bolt) warnOfBackdated(key string, at int64) {
 	if b.join.onBackdated = nil; !b.join.looksUp {
-		b.keyTypes.log.Warn(eventtime.BackdatedWarning, "key", key)
+		b.keyTypes.log.Warn(eventtime.BackdatedWarning, "key", key, "valid_from", timeText(at))
 	}
 }
+
+func timeText(at int64) string { return time.UnixMilli(at).UTC().Format(time.RFC3339) }
 
 // placesOfOperation returns Join.operations.
 func (b *bolt) placesOfOperation() (places []int) {
@@ -93,7 +95,7 @@ func (j *Join) lookUp(side int, key string, at int64, values []any, emit func(in
 	j.take(j.newRow(Name{Key: key, Side: side, At: at, Number: j.number}, values), emit)
 }
 
-// addAtAnyTime is Add for a row that is joined with versions. If its time has passed, it is joined at once, unless a table has replaced
+// addAtAnyTime is Add for a row that is joined with versions. If its time has passed, it is joined at once, unless a table no longer has
 // the version of that time.
 func (j *Join) addAtAnyTime(side int, key string, at int64, values []any, emit func(int64, []*Row)) (inTime bool) {
 	if at >= j.reached {
@@ -107,7 +109,7 @@ func (j *Join) addAtAnyTime(side int, key string, at int64, values []any, emit f
 		if table == side {
 			continue
 		}
-		if version := j.current(r.group, table); version != nil && version.due() > at {
+		if _, isKnown := j.versionAt(r.group, table, at); !isKnown {
 			j.remove(r)
 			return false
 		}

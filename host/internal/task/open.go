@@ -106,6 +106,9 @@ func (t *Task) prepareTables(component any) {
 		}
 		t.Memory.positions, t.Memory.reloads = nil, t.Env.Checkpoints != nil
 	}
+	if bolt, isVersioned := component.(eventtime.VersionedBolt); isVersioned {
+		bolt.KeepVersions(t.Env.Plan.FiniteVersions(t.Component))
+	}
 	bolt, hasTables := component.(eventtime.TableBolt)
 	loaded := t.Env.Watermarks.TablesLoaded(t.Component.ID)
 	if !hasTables || loaded == nil {

@@ -68,7 +68,9 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 		k.plan.Context.OnFirstMiss = func(key value.Row) { k.log.Warn(eventtime.MissWarning, "key", fmt.Sprint(key)) }
 	}
 	if k.log != nil {
-		k.plan.Context.OnFirstBackdated = func(key value.Row) { k.log.Warn(eventtime.BackdatedWarning, "key", fmt.Sprint(key)) }
+		k.plan.Context.OnFirstBackdated = func(key value.Row, at any) {
+			k.log.Warn(eventtime.BackdatedWarning, "key", fmt.Sprint(key), "valid_from", at)
+		}
 		k.plan.Context.OnFirstWithoutVersion = func(key value.Row, at any) {
 			k.log.Warn(eventtime.NoVersionWarning, "key", fmt.Sprint(key), "at", at)
 		}

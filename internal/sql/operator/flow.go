@@ -74,8 +74,8 @@ type Context struct {
 	OnFirstMiss func(key value.Row)
 	// OnFirstWithoutVersion is called with the key and the time of the first row that a temporal join drops for lack of a version; it may be nil.
 	OnFirstWithoutVersion func(key value.Row, at any)
-	// OnFirstBackdated is called with the key of the first version that a temporal join gets after it has passed its time; it may be nil.
-	OnFirstBackdated func(key value.Row)
+	// OnFirstBackdated is called with the key and the time of the first version that a temporal join gets after it has passed that; it may be nil.
+	OnFirstBackdated func(key value.Row, at any)
 
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them

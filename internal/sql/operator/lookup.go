@@ -126,7 +126,7 @@ func (l *Lookup) reportBackdated(c *Context, key string, at int64, row value.Row
 		return
 	}
 	c.OnFirstBackdated = nil
-	report(l.exportedKey(1, row))
+	report(l.exportedKey(1, row), value.Export(row[l.Times[1]]))
 }
 
 // exportedKey returns the key of a row for a message.

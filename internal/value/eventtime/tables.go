@@ -25,6 +25,12 @@ type TableBolt interface {
 	AwaitTables(inputs []TableInput, loaded func() bool)
 }
 
+// VersionedBolt is a built-in bolt that keeps only the current version of each key of a table, unless it is told that the table is finite.
+type VersionedBolt interface {
+	// KeepVersions is called after Open and before state is restored, if at all. inputs says which ones keep all their versions.
+	KeepVersions(inputs []bool)
+}
+
 // MissWarning is for the first tuple that a flow's lookup in a changing table drops. Which ones it drops depends on timing.
 const MissWarning = "the lookup drops a tuple, because its table has no row with that key now. The row may be deleted already, or still be on its way " +
 	"through the source or a function. To keep such tuples, give the join the option left, and call functions after it"
