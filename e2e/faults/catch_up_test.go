@@ -69,7 +69,7 @@ func TestDeadLettersInABucketBetweenRuns(t *testing.T) {
 	write("orders.json", `{"item": "jam"}`+"\n")
 	write("prices.sql", "CREATE FUNCTION price AS 'price.py:price' WITH ('dead_letter_on' = 'KeyError');\nSELECT price(item) AS cents FROM 'orders.json';")
 	write("price.py", "def price(item): return {}[item]")
-	expect("1 dead letters of prices", "run", "prices.sql", "--catch-up")
+	expect("1 dead letter of prices", "run", "prices.sql", "--catch-up")
 	expect("KeyError", "dead-letters", "prices")
 	expect("1 dead letters to be replayed", "dead-letters", "prices", "replay", "--all")
 	write("price.py", "def price(item): return 250")

@@ -60,7 +60,7 @@ func TestATupleThatAlwaysExceedsTheLimitBecomesADeadLetter(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	r := harness.BeginTo(t, 0, leaky, enforced, leakyWith(`"HUGE": 50`), "--set=gstorm.retry.max=3", "--state", t.TempDir(), "--", "100")()
 	onlySumWasKilled(t, &r.Summary)
-	if !strings.Contains(r.Stdout, "total 5000") || !strings.Contains(r.Stderr, "1 dead letters of leaky") {
+	if !strings.Contains(r.Stdout, "total 5000") || !strings.Contains(r.Stderr, "1 dead letter of leaky") {
 		t.Error(r.Stdout, r.Stderr)
 	}
 }

@@ -109,7 +109,7 @@ func (k *Keeper) Changes(now int64, add func(state.Change)) {
 	}
 	for i := range k.bolts {
 		b := &k.bolts[i]
-		b.noteEnd(now, add)
+		k.noteEnd(b, now, add)
 		b.floorChanges(now, add)
 		if b.task.Index > 0 || b.last == b.stored || b.last == math.MinInt64 || b.last == progress.End {
 			continue // all tasks are told the same

@@ -57,9 +57,12 @@ func (k *Keeper) watermarkOf(b *boltClock, now int64) int64 {
 }
 
 // noteEnd calls add if the last checkpoint does not know whether the bolt has got the end of time. A rebuild needs to know which windows were written.
-func (b *boltClock) noteEnd(now int64, add func(state.Change)) {
+func (k *Keeper) noteEnd(b *boltClock, now int64, add func(state.Change)) {
 	ended := b.last == progress.End
-	if b.task.Index > 0 || b.last == plan.NoWatermark || ended == b.ended || !ended && b.last == b.stored {
+	if b.task.Index > 0 || b.last == plan.NoWatermark || ended == b.ended {
+		return
+	}
+	if holdsNothingNew := b.last == b.stored || !k.mayHaveNewEvents(b); !ended && holdsNothingNew {
 		return
 	}
 	b.ended = ended
@@ -68,6 +71,14 @@ func (b *boltClock) noteEnd(now int64, add func(state.Change)) {
 		change.Value = []byte("1")
 	}
 	add(change)
+}
+
+// mayHaveNewEvents reports whether a spout before a bolt has emitted more than versions in this run, or is in another worker.
+func (k *Keeper) mayHaveNewEvents(b *boltClock) bool {
+	return slices.ContainsFunc(k.plan.SpoutsBefore(b.task.Component.ID), func(task int) bool {
+		i := slices.IndexFunc(k.spouts, func(l *Spout) bool { return l.task.ID == task })
+		return i < 0 || !k.spouts[i].hasVersions && k.spouts[i].spout.Emitted() > 0
+	})
 }
 
 // NoteBehind calls add for each task that has begun or ceased to owe results of its watermark; see plan.BehindKey. The caller holds the lock.

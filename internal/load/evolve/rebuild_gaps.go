@@ -319,7 +319,7 @@ func describeOverlap(output string, r *timerange.Range, missing gaps) string {
 	if missing.until >= r.Begun {
 		return overlap
 	}
-	return overlap + fmt.Sprintf(". If the history has all of it, write --since %s; otherwise restore it, or leave %s out", begun, plan.ShortName(output))
+	return overlap + fmt.Sprintf(". If the history has all of it, write --since %s %s; otherwise restore it, or leave %s out", begun, consent.Gaps.Flag(), plan.ShortName(output))
 }
 
 // firstSince returns the earliest --since whose rows have no input up to a time. All results have a time.

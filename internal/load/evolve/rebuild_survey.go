@@ -194,7 +194,7 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 	case extent.Snapshot && !past.Table:
 		p.doubt(consent.Doubt{Reason: consent.Snapshot, Text: fmt.Sprintf("spout %s has only the current rows of its tables, and not their past changes, so recent changes come twice", spout)})
 	}
-	if !past.Table { // a table is read beyond the cut
+	if !past.Table && !slices.Contains(p.versionSpouts, spout) { // these are read beyond the cut
 		p.unread = append(p.unread, extent.Unread...)
 	}
 	if extent.Snapshot {

@@ -38,7 +38,8 @@ func (g *graph) orderSteps(c *gstorm.Component, key []string) (unordered *gstorm
 	if from == nil {
 		return nil
 	}
-	key = kept(from, key)                                                      // tuples with the same key also agree in a part of it
+	// Tuples with the same key also agree in a part of it.
+	key = kept(from, key)
 	if earlier, isOrdered, _ := c.Config.Strings(gstorm.OrderKey); isOrdered { // for another consumer, so it gets the fields that both keys have
 		if len(earlier) == 0 {
 			return nil
@@ -54,12 +55,23 @@ func (g *graph) orderSteps(c *gstorm.Component, key []string) (unordered *gstorm
 	return g.orderSteps(from, key)
 }
 
-// inputOfStep returns the component whose results a step gets; nil: c is no step, or has other inputs.
+// inputOfStep returns the component whose results a step gets; nil: c is no step, has other inputs, or no spout leads to it.
 func (g *graph) inputOfStep(c *gstorm.Component) *gstorm.Component {
-	if !isStep(c) || len(c.Inputs) != 1 || c.Inputs[0].StreamID() != gstorm.DefaultStream {
+	if !isStep(c) || len(c.Inputs) != 1 || c.Inputs[0].StreamID() != gstorm.DefaultStream || g.followsClosedCycle(c) {
 		return nil
 	}
 	return g.Component(c.Inputs[0].From)
+}
+
+// followsClosedCycle reports whether the inputs of a component lead back to a cycle of bolts with one input each.
+func (g *graph) followsClosedCycle(c *gstorm.Component) bool {
+	for range g.Components {
+		if c == nil || len(c.Inputs) != 1 {
+			return false
+		}
+		c = g.Component(c.Inputs[0].From)
+	}
+	return true
 }
 
 // warnOfTasks names the first function with several tasks from an unordered step back, unless its input is the results of windows.

@@ -27,7 +27,7 @@ var table = []suite{
 	{name: "browser", level: slow, packages: "ui/...", setup: "libraries chromium nginx"},
 	{name: "cli", level: slow, packages: "cmd/clitest cmd/internal/cli/...", setup: "libraries rspec pytest duckdb"},
 	{name: "clusters", level: slow, packages: "e2e/cluster", setup: "libraries duckdb iproute servers sshd bundler"},
-	{name: "packages", level: slow, packages: "e2e/dist", setup: "libraries packaging dpkg buildah bundler " + interpreters},
+	{name: "packages", level: slow, packages: "e2e/dist", setup: "libraries packaging dpkg buildah bundler interpreters"},
 	{name: "protocol", level: slow, packages: "spec e2e/endings multilang/... adapters/...", setup: "libraries"},
 	{name: "rails", level: slow, packages: "e2e/rails", setup: "libraries rails bundler"},
 	{name: "faults", level: slow, packages: "e2e/faults internal/service/bucket", setup: "libraries iproute servers"},
@@ -61,9 +61,6 @@ var table = []suite{
 	{name: "fuzz-reader", level: slow, targets: "fuzz FUZZTIME=200000x FUZZ=multilang:FuzzReader", alone: true},
 	{name: "fuzz-session", level: slow, targets: "fuzz FUZZTIME=8000x FUZZ=host:FuzzSession", alone: true},
 }
-
-// interpreters are the oldest and the newest supported ones.
-const interpreters = "conda-ruby-3.1 conda-ruby-4.0 conda-python-3.9 conda-python-3.15 conda-nodejs-18 conda-nodejs-26"
 
 const everyTool = "libraries site rspec minitest pytest python-tools duckdb pyarrow protobuf prometheus"
 
