@@ -79,6 +79,9 @@ func (v *verification) planRepair() {
 			if v.hasOnlyForeignRows(output) && !needsNewWindows {
 				continue
 			}
+			if output.storingSink != "" {
+				output.Notes = append(output.Notes, fmt.Sprintf("if the table was only edited by hand, run the job with --reset-state %s in place of its rebuild: that also corrects the rows whose input is gone, and keeps their state", output.storingSink))
+			}
 			rebuilt = append(rebuilt, output)
 		}
 		if !isKeyed {
@@ -166,7 +169,7 @@ func (v *verification) keepLastRange(output *Output) {
 	since := v.inventory.LastSince(v.plan.FormerID(output.id))
 	first := v.spanOfDifferences(output).Lowest
 	_, isDated := timerange.TimeOf(first)
-	mayDifferEarlier := !isDated || evolve.IsEarlier(first, since)
+	mayDifferEarlier := !isDated || v.leavesOut(output, since, first)
 	switch given, _ := v.version.Config[gstorm.RebuildSince].(string); {
 	case evolve.IsEarlier(given, since):
 		output.Notes = append(output.Notes, fmt.Sprintf(evolve.RewritesKeptRows, since))
@@ -184,11 +187,17 @@ func dayBefore(text string) string {
 
 // differsOnlyEarlier reports whether the repair of an output would begin after all its differences.
 func (v *verification) differsOnlyEarlier(output *Output) bool {
-	from, isLimited := timerange.TimeOf(output.reliableFrom)
-	span := v.spanOfDifferences(output)
-	last, hasTime := timerange.TimeOf(span.Highest)
-	endsBeforeRepair := isLimited && hasTime && last < from
+	endsBeforeRepair := v.leavesOut(output, output.reliableFrom, v.spanOfDifferences(output).Highest)
 	return endsBeforeRepair && !output.isRestored // a job only starts on a restored target with a repair
+}
+
+// leavesOut reports whether a rebuild of an output with a --since would not write the row of a time. It writes that of a month which overlaps its range.
+func (v *verification) leavesOut(output *Output, since, row string) bool {
+	if !evolve.IsEarlier(row, since) {
+		return false
+	}
+	written, err := v.exitWithRange(output).Range.Since(since) // only an output with a range has the times of rows
+	return err != nil || !isFrom(written.From, row)
 }
 
 // spanOfDifferences returns the times of the first and the last row of an output that differs; zero: its rows have no time.
