@@ -22,12 +22,12 @@ type language struct {
 
 const (
 	ownPip     = `python3 -m venv venv && venv/bin/pip install -q --disable-pip-version-check `
-	bundleExec = `mkdir -p gems/bin && printf '#!/bin/sh\nBUNDLE_GEMFILE=%s/Gemfile exec bundle exec gstorm "$@"\n' "$PWD" >gems/bin/gstorm && chmod +x gems/bin/gstorm`
+	bundleExec = `mkdir bin && printf '#!/bin/sh\nBUNDLE_GEMFILE=%s/Gemfile exec bundle exec gstorm "$@"\n' "$PWD" >bin/gstorm && chmod +x bin/gstorm`
 )
 
 var languages = []language{
-	{[]string{"conda-ruby-3.1", "conda-ruby-4.0"}, "docs/start/tutorial-ruby.md", "gems/bin", map[string]string{
-		"gem": `gem install --norc --local --no-document "$DIST"/*.gem`, // the gemrc of conda-forge hides the gems that come with Ruby
+	{[]string{"conda-ruby-3.1", "conda-ruby-4.0"}, "docs/start/tutorial-ruby.md", "bin", map[string]string{
+		"gem": `gem install --norc --env-shebang --bindir bin --local --no-document "$DIST"/*.gem`, // the gemrc of conda-forge hides the gems that come with Ruby
 		"git": `echo "gem 'gstorm', git: 'file://$REPOSITORY'" >Gemfile && bundle install && ` + bundleExec,
 	}},
 	{[]string{"conda-python-3.9", "conda-python-3.15"}, "docs/start/tutorial-python.md", "venv/bin", map[string]string{
