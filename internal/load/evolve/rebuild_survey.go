@@ -194,7 +194,12 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 	case extent.Snapshot && !past.Table:
 		p.doubt(consent.Doubt{Reason: consent.Snapshot, Text: fmt.Sprintf("spout %s has only the current rows of its tables, and not their past changes, so recent changes come twice", spout)})
 	}
-	if !past.Table && !slices.Contains(p.versionSpouts, spout) { // these are read beyond the cut
+	switch hasVersions := slices.Contains(p.versionSpouts, spout); {
+	case past.Table, hasVersions && p.rebuild.Compares: // these are read beyond the cut
+	case hasVersions && len(extent.Unread) > 0:
+		p.Warnings = append(p.Warnings, fmt.Sprintf("the rebuild lacks the versions that were added to %s since the last run, because it shares their join with other results. "+
+			"If these are backdated, run the job once without flags, and then rebuild again", summary(extent.Unread)))
+	default:
 		p.unread = append(p.unread, extent.Unread...)
 	}
 	if extent.Snapshot {

@@ -27,10 +27,13 @@ func (v *verification) causeShared(output *Output, differing []*Output) *sharedC
 	isSharedTable := func(table string) bool {
 		return slices.ContainsFunc(differing, func(o *Output) bool { return slices.Contains(v.joinedTables(o), table) })
 	}
+	sharesCode, sharesTable := slices.ContainsFunc(v.plan.Calls(), isSharedCode), slices.ContainsFunc(v.joinedTables(output), isSharedTable)
 	switch {
-	case slices.ContainsFunc(v.plan.Calls(), isSharedCode):
+	case sharesCode && sharesTable:
+		return &sharedCause{"the same code and joined table", "a row of that table was backdated or corrected, or that code or data that it reads has changed"}
+	case sharesCode:
 		return &sharedCause{"the same code", "that code or data that it reads has changed"}
-	case slices.ContainsFunc(v.joinedTables(output), isSharedTable):
+	case sharesTable:
 		return &sharedCause{"the same joined table", "a row of that table was backdated or corrected"}
 	}
 	return nil
