@@ -54,7 +54,9 @@ func (p *Plan) TableInputs(bolt *Component) []eventtime.TableInput {
 // FiniteVersions reports for each input of a bolt whether it has the versions of a temporal join, and these come from files that end.
 func (p *Plan) FiniteVersions(bolt *Component) []bool {
 	p, bolt = p.Visible(), p.Visible().Component(bolt.Visible().ID) // a rebuild gives it other inputs
-	isEndlessOrUntimed := func(c *Component) bool { return c.Kind == gstorm.SpoutKind && (!c.EndsWithFiles() || !c.HasEventTime()) }
+	isEndlessOrUntimed := func(c *Component) bool {
+		return c.Kind == gstorm.SpoutKind && (!c.EndsWithFiles() || !c.HasEventTime())
+	}
 	finite := make([]bool, len(bolt.Inputs))
 	for i, in := range bolt.Inputs {
 		finite[i] = p.role(bolt, i) == eventtime.Versions && !slices.ContainsFunc(p.feeders(in.From), isEndlessOrUntimed)
