@@ -198,7 +198,7 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 	case past.Table, hasVersions && p.rebuild.Compares: // these are read beyond the cut
 	case hasVersions && len(extent.Unread) > 0:
 		p.Warnings = append(p.Warnings, fmt.Sprintf("the rebuild lacks the versions that were added to %s since the last run, because it shares their join with other results. "+
-			"If these are backdated, run the job once without flags, and then rebuild again", summary(extent.Unread)))
+			"If these are backdated, run the job once without --rebuild and --since, and then rebuild again", summary(extent.Unread)))
 	default:
 		p.unread = append(p.unread, extent.Unread...)
 	}
