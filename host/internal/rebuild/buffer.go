@@ -109,3 +109,15 @@ func (b *buffer) RestoreState(stored string, value json.RawMessage) error {
 	}
 	return nil
 }
+
+// tap is the policy of plan.Tap: a buffer that forwards nothing once it is empty, because the watermark of the copy may have moved on by then.
+type tap struct{ *buffer }
+
+func newTap(e plan.Edge) tap {
+	return tap{newBuffer(plan.Entry{Edge: e, Replayed: true, Table: true, Versions: true})}
+}
+
+func (p tap) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
+	_, err := p.buffer.keep(t, l)
+	return true, err
+}

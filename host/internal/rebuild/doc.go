@@ -7,6 +7,8 @@
 //	                                   ├─► branch ──► gate ──► sink
 //	reader ──► its copy    ──► valve  ─┘
 //
+// A tap gives the copy of a temporal join the versions that were added after the cut, as a buffer does for one in the branch.
+//
 // The phases are those of plan.Phase:
 //
 //  1. Readers emit the history. Buffers store the live tuples and ack them, so other consumers do not wait. Gates keep the last result

@@ -76,7 +76,7 @@ func (r *Rebuild) frontOf(t *task.Task, in front) front {
 	case t.Memory.Outbox != nil: // the batches of the former version come before the pruning
 		unwritten, _ := t.Memory.Outbox.Waiting()
 		return front{in.low, in.settled && unwritten == 0 && t.Memory.Outbox.Uncompared() == ""}
-	case c.Hidden != nil && c.Hidden.Role == plan.Buffer:
+	case c.Hidden != nil && (c.Hidden.Role == plan.Buffer || c.Hidden.Role == plan.Tap):
 		return r.frontOfBuffer(t, in)
 	case !c.ToldTime():
 		return in
@@ -116,7 +116,11 @@ func (r *Rebuild) frontOfBuffer(t *task.Task, in front) front {
 	if !b.entry.Replayed { // no reader tells how old its tuples are
 		return front{plan.NoWatermark, true}
 	}
-	return front{plan.EndOfInput, !b.entry.Table || in.settled && b.released()}
+	settled := !b.entry.Table || in.settled && b.released()
+	if b.entry.Versions && !settled { // they may be backdated
+		return front{low: plan.NoWatermark}
+	}
+	return front{plan.EndOfInput, settled}
 }
 
 // watermark returns the watermark of a bolt; ok is false if the rebuild does not decide it.

@@ -47,11 +47,7 @@ func (r *Rebuild) AddSpout(t *task.Task, spout gstorm.Spout) error {
 // admitTables applies the live changes of each table after its history, and starts the other readers when lookups have their tables.
 func (r *Rebuild) admitTables() {
 	for _, b := range r.buffers {
-		replayer := plan.HiddenID(b.entry.From, plan.Reader, 0)
-		if slices.Contains(r.plan.Copies, b.entry.From) {
-			replayer = plan.HiddenID(b.entry.To, plan.Valve, b.Component.Hidden.Edge)
-		}
-		if b.entry.Table && r.settled(replayer) && !b.due.Swap(true) {
+		if b.entry.Table && r.settled(r.replayerFor(b)) && !b.due.Swap(true) {
 			b.WakeUp()
 		}
 	}
@@ -63,6 +59,17 @@ func (r *Rebuild) admitTables() {
 			rd.loop.Tracker.Signal()
 		}
 	}
+}
+
+// replayerFor returns the component that gives the consumer of a buffer the history of its edge.
+func (r *Rebuild) replayerFor(b *buffer) string {
+	switch {
+	case !slices.Contains(r.plan.Copies, b.entry.From):
+		return plan.HiddenID(b.entry.From, plan.Reader, 0)
+	case b.Component.Hidden.Role == plan.Tap:
+		return plan.HiddenID(b.entry.From, plan.Copy, 0)
+	}
+	return plan.HiddenID(b.entry.To, plan.Valve, b.Component.Hidden.Edge)
 }
 
 // tablesAreReplayed reports whether the history of all lookup tables is handled, with the live changes that were buffered meanwhile.

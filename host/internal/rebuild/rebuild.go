@@ -95,6 +95,10 @@ func (r *Rebuild) Relay(t *task.Task, newBolt func(*plan.Component) (gstorm.Bolt
 		b := newBuffer(r.plan.Entries[hidden.Edge])
 		r.buffers = append(r.buffers, b)
 		return b.init(r, t, b.entry.Edge, b), nil
+	case plan.Tap:
+		tap := newTap(r.plan.Taps[hidden.Edge])
+		r.buffers = append(r.buffers, tap.buffer)
+		return tap.init(r, t, tap.entry.Edge, tap), nil
 	case plan.Gate:
 		exit := r.plan.Exits[hidden.Edge]
 		g := newGate(exit, r.env.Plan.Visible().Component(exit.To))

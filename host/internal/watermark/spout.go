@@ -61,7 +61,7 @@ type Spout struct {
 	hasVersions bool  // see plan.Plan.OnlyFeedsVersions
 	restored    int64 // the latest event time of its partitions in the last checkpoint; 0: none
 
-	// hasUnsortedVersions says that these versions are in files that end, such as a price list that is sorted by product. So none of them is late,
+	// hasUnsortedVersions says that the spout has the versions of a temporal join in files that end, such as a price list that is sorted by product. So none of them is late,
 	// and the watermark waits for the last one.
 	hasUnsortedVersions bool
 
@@ -79,7 +79,7 @@ func (k *Keeper) AddSpout(task *report.Reporter, spout SpoutTask, t *tree.Tracke
 		l.clockWatch = newClockWatch(k.plan, task, config.Reader)
 		l.hasVersions = k.plan.Visible().OnlyFeedsVersions(task.Component.ID)
 		original := task.Component.Visible() // of the reader of a rebuild
-		l.hasUnsortedVersions = k.plan.Visible().OnlyFeedsVersions(original.ID) && original.EndsWithFiles()
+		l.hasUnsortedVersions = k.plan.Visible().FeedsVersions(original.ID) && original.EndsWithFiles()
 		k.spouts = append(k.spouts, l)
 		k.watchTable(l)
 	}

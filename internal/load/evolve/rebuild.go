@@ -289,6 +289,7 @@ func (r *rebuilding) begin() {
 		r.addEntries(id)
 		r.addRows(id)
 	}
+	r.addTaps()
 	r.spec.Names = slices.Compact(slices.Sorted(slices.Values(r.spec.Names)))
 	if r.compared != nil {
 		r.addComparedExits()
@@ -307,7 +308,7 @@ func (r *rebuilding) begin() {
 		if c := &r.version.Components[i]; c.Kind == gstorm.SpoutKind {
 			r.repairs[c.ID] = r.version.RepairFlags(c)
 		}
-		if r.version.OnlyFeedsVersions(r.version.Components[i].ID) {
+		if r.version.FeedsVersions(r.version.Components[i].ID) {
 			r.versionSpouts = append(r.versionSpouts, r.version.Components[i].ID)
 		}
 	}

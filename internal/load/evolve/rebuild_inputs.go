@@ -111,14 +111,48 @@ func (r *rebuilding) addEntries(id string) {
 			continue
 		}
 		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e) || slices.Contains(r.compared, id), Untimed: !r.hasEventTime(e.From)}
-		hasCurrentVersions := r.version.OnlyFeedsVersions(e.From) // a price that was just added may be valid for the history
-		entry.Table = entry.Replayed && (r.upserts(e) || hasCurrentVersions) && !r.needsCut(e)
+		entry.Versions = entry.Replayed && r.takesNewVersions(e)
+		entry.Table = entry.Versions || entry.Replayed && r.upserts(e) && !r.needsCut(e)
 		r.spec.Entries = append(r.spec.Entries, entry)
 		r.checkRelay(e)
+		if entry.Versions {
+			r.readAhead = append(r.readAhead, sourcesOf(r.version, e.From)...)
+		}
 		if entry.Replayed {
 			r.replay(e.From, entry.Table)
 		}
 	}
+}
+
+// addTaps adds the edges by which copies get new versions. It follows addEntries.
+func (r *rebuilding) addTaps() {
+	for _, id := range r.spec.Copies {
+		for _, e := range r.version.EdgesInto(id) {
+			if r.version.IsVersionsInput(e) && r.takesNewVersions(e) {
+				r.spec.Taps = append(r.spec.Taps, e)
+				r.readAhead = append(r.readAhead, sourcesOf(r.version, e.From)...)
+			}
+		}
+	}
+}
+
+// takesNewVersions reports whether the history is joined with the tuples of an edge after the cut, too. A price that was just added to a
+// file may be valid for it.
+func (r *rebuilding) takesNewVersions(e plan.Edge) bool {
+	return r.version.EmitsRowsOfFiles(e.From) && r.endsAsVersions(e) && !r.needsCut(e)
+}
+
+// endsAsVersions reports whether the tuples of an edge only become versions of temporal joins, as far as they reach the branch.
+func (r *rebuilding) endsAsVersions(e plan.Edge) bool {
+	if !r.version.Component(e.To).PassesRows() {
+		return r.version.IsVersionsInput(e)
+	}
+	isLeftOut := func(next plan.Edge) bool { // a comparison only runs its branch
+		_, isMember := r.branch[next.To]
+		return r.compared != nil && !isMember
+	}
+	onward := slices.DeleteFunc(r.edgesFrom(e.To), isLeftOut)
+	return len(onward) > 0 && !slices.ContainsFunc(onward, func(next plan.Edge) bool { return !r.endsAsVersions(next) })
 }
 
 // replay adds the readers and the copies that repeat the past tuples of a component.

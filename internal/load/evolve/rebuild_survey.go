@@ -194,12 +194,7 @@ func (p *Plan) surveySource(s Surveyor, spout string, strict bool) (extent histo
 	case extent.Snapshot && !past.Table:
 		p.doubt(consent.Doubt{Reason: consent.Snapshot, Text: fmt.Sprintf("spout %s has only the current rows of its tables, and not their past changes, so recent changes come twice", spout)})
 	}
-	switch hasVersions := slices.Contains(p.versionSpouts, spout); {
-	case past.Table, hasVersions && p.rebuild.Compares: // these are read beyond the cut
-	case hasVersions && len(extent.Unread) > 0:
-		p.Warnings = append(p.Warnings, fmt.Sprintf("the rebuild lacks the versions that were added to %s since the last run, because it shares their join with other results. "+
-			"If these are backdated, run the job once without --rebuild and --since, and then rebuild again", summary(extent.Unread)))
-	default:
+	if isReadBeyondCut := past.Table || slices.Contains(p.readAhead, spout); !isReadBeyondCut {
 		p.unread = append(p.unread, extent.Unread...)
 	}
 	if extent.Snapshot {
@@ -332,7 +327,8 @@ type rebuildPlan struct {
 	resetFiles   map[string]*resetFiles // see noteResetFiles
 	rangedResets []string               // see noteRangedResets
 
-	versionSpouts []string // see plan.Plan.OnlyFeedsVersions
+	versionSpouts []string // see plan.Plan.FeedsVersions
+	readAhead     []string // those whose versions after the cut the rebuild gets, too
 
 	written  int64                     // see Inventory.written
 	repairs  map[string]string         // plan.Plan.RepairFlags of each spout

@@ -15,11 +15,12 @@ import (
 // Role is what a hidden component does in a rebuild.
 type Role string
 
-// The roles. Buffers, valves and gates are relays: each stands on one edge.
+// The roles. Buffers, taps, valves and gates are relays: each stands on one edge.
 const (
 	Reader Role = "reader" // a second instance of a spout, which reads its history
 	Copy   Role = "copy"   // a second instance of a bolt, for the history
 	Buffer Role = "buffer" // holds the live tuples of an Entry
+	Tap    Role = "tap"    // gives a copy the live tuples of an edge of Rebuild.Taps, after their history
 	Valve  Role = "valve"  // passes the tuples of a copy until the cut, and nothing that the copy emits when it ends
 	Gate   Role = "gate"   // holds or drops the results of an Exit
 )
@@ -28,13 +29,13 @@ const (
 type Hidden struct {
 	Role Role
 	Of   *Component // the visible component as whose tuples its own appear
-	Edge int        // of a relay: its index in Rebuild.Entries or Rebuild.Exits
+	Edge int        // of a relay: its index in Rebuild.Entries, Rebuild.Taps or Rebuild.Exits
 }
 
 // HiddenID returns the id of a hidden component. of is the component that it copies, or the consumer of a relay.
 func HiddenID(of string, role Role, edge int) string { return fmt.Sprintf("%s~%s%d", of, role, edge) }
 
-var hiddenID = regexp.MustCompile(`^(.+)~(reader|copy|buffer|valve|gate)(\d+)$`)
+var hiddenID = regexp.MustCompile(`^(.+)~(reader|copy|buffer|tap|valve|gate)(\d+)$`)
 
 // ParseHiddenID returns the arguments of HiddenID; role is "" for another id.
 func ParseHiddenID(id string) (of string, role Role, edge int) {
@@ -133,7 +134,7 @@ func (p *Plan) idleOthers() {
 		c := &p.Components[i]
 		isOutput := slices.ContainsFunc(p.Rebuild.Exits, func(e Exit) bool { return e.To == c.ID })
 		isComputed := func(other *Component) bool { return slices.Contains(p.Rebuild.Branch, other.ID) }
-		hasNewerRows := c.Reloads() || p.visible.OnlyFeedsVersions(c.ID) // that may be valid for the history
+		hasNewerRows := c.Reloads() || slices.ContainsFunc(p.Rebuild.Entries, func(e Entry) bool { return e.Versions && e.From == c.ID })
 		isLookedUp := c.Kind == gstorm.SpoutKind && hasNewerRows && p.visible.LeadsTo(c.ID, isComputed)
 		if isComputed(c) && !isOutput || isLookedUp {
 			continue
@@ -180,6 +181,12 @@ func (p *Plan) addHistory() {
 			p.subscribe(from, edge, twins[id])
 		}
 	}
+	for i, edge := range r.Taps {
+		tap := p.addUnconnectedRelay(edge, Tap, i)
+		p.subscribe(tap, edge, twins[edge.To])
+		live := p.Component(edge.From).Consumers
+		live[edge.Stream] = append(live[edge.Stream], Consumer{Component: tap, Grouping: gstorm.Global})
+	}
 	for i, entry := range r.Entries {
 		if !entry.Replayed {
 			continue
@@ -217,15 +224,20 @@ func (c *Component) consumer(e Edge) *Consumer {
 
 // addRelay puts a relay between the consumer of an edge and its producer, or a copy of that.
 func (p *Plan) addRelay(from string, e Edge, role Role, edge int) {
+	id := p.addUnconnectedRelay(e, role, edge)
+	p.subscribe(id, e, e.To)
+	*p.Component(from).consumer(e) = Consumer{Component: id, Grouping: gstorm.Global}
+}
+
+// addUnconnectedRelay adds a relay for the tuples of an edge, and returns its id.
+func (p *Plan) addUnconnectedRelay(e Edge, role Role, edge int) string {
 	producer := p.visible.Component(e.From)
 	relay := Component{Config: p.Config, Component: gstorm.Component{
 		Kind: gstorm.BoltKind, Outputs: producer.Outputs,
 		Inputs:         []gstorm.Input{{From: e.From, Stream: e.Stream, Grouping: gstorm.Global}},
 		Implementation: gstorm.Implementation{Type: gstorm.BuiltinImplementation, Name: string(role)},
 	}}
-	id := p.addHidden(relay, e.To, Hidden{Role: role, Of: producer, Edge: edge}, 1)
-	p.subscribe(id, e, e.To)
-	*p.Component(from).consumer(e) = Consumer{Component: id, Grouping: gstorm.Global}
+	return p.addHidden(relay, e.To, Hidden{Role: role, Of: producer, Edge: edge}, 1)
 }
 
 // addHidden adds a component with new tasks and without consumers, and returns its id.

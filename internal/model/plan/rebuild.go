@@ -24,6 +24,8 @@ type Rebuild struct {
 	Replays map[string]Replay `json:"replays"`          // by spout
 	Entries []Entry           `json:"entries"`
 	Exits   []Exit            `json:"exits,omitempty"`
+	// Taps has the edges into bolts of Copies that have the versions of a temporal join. The copy also gets their live tuples.
+	Taps []Edge `json:"taps,omitempty"`
 	// Watermarks has for bolts of Branch and Copies how far the former version had emitted, in ms since 1970, or EndOfInput.
 	Watermarks map[string]int64 `json:"watermarks,omitempty"`
 	// Rereading has the bolts of Watermarks whose spouts are reset. Their watermarks follow the input, and the former ones are only upper limits.
@@ -102,6 +104,8 @@ type Entry struct {
 	Replayed bool `json:"replayed,omitempty"` // otherwise the branch only gets its live tuples
 	Table    bool `json:"table,omitempty"`    // see history.Range; its live tuples are applied before the sinks are corrected
 	Untimed  bool `json:"untimed,omitempty"`  // its tuples have the processing time
+	// Versions says that the Table has the versions of a temporal join. One that was added after the cut may be valid for the history.
+	Versions bool `json:"versions,omitempty"`
 }
 
 // Exit is an edge out of the branch that gets no results of the history, or only the last of each key. Other edges out of it get all.

@@ -51,19 +51,6 @@ func (p *Plan) TableInputs(bolt *Component) []eventtime.TableInput {
 	return inputs
 }
 
-// FiniteVersions reports for each input of a bolt whether it has the versions of a temporal join, and these come from files that end.
-func (p *Plan) FiniteVersions(bolt *Component) []bool {
-	p, bolt = p.Visible(), p.Visible().Component(bolt.Visible().ID) // a rebuild gives it other inputs
-	isEndlessOrUntimed := func(c *Component) bool {
-		return c.Kind == gstorm.SpoutKind && (!c.EndsWithFiles() || !c.HasEventTime())
-	}
-	finite := make([]bool, len(bolt.Inputs))
-	for i, in := range bolt.Inputs {
-		finite[i] = p.role(bolt, i) == eventtime.Versions && !slices.ContainsFunc(p.feeders(in.From), isEndlessOrUntimed)
-	}
-	return finite
-}
-
 // CapturesIntoState reports whether a spout takes a snapshot of tables that bolts keep in their state, and whether only such bolts get it.
 func (p *Plan) CapturesIntoState(spout *Component) (some, only bool) {
 	options := spout.Implementation.Options
@@ -77,17 +64,6 @@ func (p *Plan) CapturesIntoState(spout *Component) (some, only bool) {
 	})
 	some = some || slices.ContainsFunc(p.Components, func(c Component) bool { return p.FeedsTable(spout.ID, c.ID) })
 	return some, some && only
-}
-
-// OnlyFeedsVersions reports whether the plan has a spout of files with an ID whose rows are only the versions of temporal joins.
-func (p *Plan) OnlyFeedsVersions(id string) bool {
-	c := p.Component(id)
-	if c == nil {
-		return false
-	}
-	only := c.readsFiles() && len(c.Consumers) > 0
-	p.eachSubscription(c, func(to *Component, input int) { only = only && p.role(to, input) == eventtime.Versions })
-	return only
 }
 
 // CapturedTables returns the option tables of a change spout.
