@@ -22,6 +22,7 @@ type Splitter struct {
 	read    int64         // number of bytes of text that were read
 	number  int64         // of the last line
 	dropped bool          // the line is too long, and its rest is dropped
+	nuls    int           // the NUL bytes with which the line begins, until another byte follows
 }
 
 // NewSplitter returns a Splitter for a reader. name appears in errors.
@@ -67,6 +68,9 @@ func (s *Splitter) Consumed() int64 { return s.text.Consumed() }
 
 // gather keeps a piece of a line. Of a line that is too long, it keeps only what is needed.
 func (s *Splitter) gather(piece []byte) {
+	if len(s.begun) == 0 && len(piece) > 0 && (piece[0] == 0 || s.nuls > 0) {
+		piece = s.skipHole(piece)
+	}
 	room := s.longest + len("\r\n") - len(s.begun)
 	if len(piece) > room {
 		piece, s.dropped = piece[:max(room, 0)], true
@@ -74,9 +78,29 @@ func (s *Splitter) gather(piece []byte) {
 	s.begun = append(s.begun, piece...)
 }
 
+// skipHole returns a piece at the beginning of a line without the NUL bytes of a hole, which may span several pieces; see records.hole.
+func (s *Splitter) skipHole(piece []byte) []byte {
+	rest := bytes.TrimLeft(piece, "\x00")
+	if s.nuls += len(piece) - len(rest); len(rest) > 0 {
+		s.keepFewNULs()
+	}
+	return rest
+}
+
+// keepFewNULs begins the line with the NUL bytes that were read, if they are too few for a hole.
+func (s *Splitter) keepFewNULs() {
+	if s.nuls < shortestHole {
+		s.begun = append(s.begun, make([]byte, s.nuls)...)
+	}
+	s.nuls = 0
+}
+
 // end returns the complete line; ok is false if it is skipped.
 func (s *Splitter) end() (l Line, ok bool, err error) {
 	s.number++
+	if s.nuls > 0 {
+		s.keepFewNULs()
+	}
 	line, dropped, offset := s.begun, s.dropped, s.start
 	s.begun, s.dropped, s.start = s.begun[:0], false, s.read
 	if !dropped {

@@ -38,11 +38,18 @@ func splitAll(t *testing.T, text string, from io.Reader, v catalog.Values) ([]st
 		if v.Text("long_lines") != skipLong && l.Number != n {
 			t.Errorf("line %d has the number %d", n, l.Number)
 		}
-		if at := strings.ToValidUTF8(strings.TrimPrefix(text[l.Offset:], byteOrderMark), "\uFFFD"); !strings.HasPrefix(at, l.Text) {
+		if at := strings.ToValidUTF8(strings.TrimPrefix(withoutHole(text[l.Offset:]), byteOrderMark), "\uFFFD"); !strings.HasPrefix(at, l.Text) {
 			t.Errorf("%q does not stand at %d in %q", l.Text, l.Offset, text)
 		}
 		lines = append(lines, l.Text)
 	}
+}
+
+func withoutHole(line string) string {
+	if rest := strings.TrimLeft(line, "\x00"); len(line)-len(rest) >= shortestHole {
+		return rest
+	}
+	return line
 }
 
 // model is what lines are, said in another way.
@@ -59,7 +66,7 @@ func model(text string) []string {
 		lines = lines[:last]
 	}
 	for i := range lines {
-		lines[i] = strings.ToValidUTF8(strings.TrimPrefix(lines[i], byteOrderMark), "\uFFFD")
+		lines[i] = strings.ToValidUTF8(strings.TrimPrefix(withoutHole(lines[i]), byteOrderMark), "\uFFFD")
 	}
 	return lines
 }
@@ -67,6 +74,10 @@ func model(text string) []string {
 func FuzzSplitter(f *testing.F) {
 	for _, seed := range []string{"", "a", "a\n", "a\r\nb\r", "\n\r\n\r\r\n", "ü\xff\n\xfe", strings.Repeat("x", 40) + "\ny"} {
 		f.Add(seed, 5)
+	}
+	for _, nuls := range []int{shortestHole - 1, shortestHole, 100_000} {
+		hole := strings.Repeat("\x00", nuls)
+		f.Add("first line\n"+hole+"b,1\n"+hole, 5)
 	}
 	f.Fuzz(func(t *testing.T, text string, longest int) {
 		if e, _ := textfile.Detect([]byte(text), textfile.UTF8); e != textfile.UTF8 {

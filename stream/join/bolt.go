@@ -47,7 +47,8 @@ type bolt struct {
 	spellings keys.Stored
 	obsolete  []string // stored keys to delete
 
-	figures figures
+	figures     figures
+	sawEmptyKey bool // see warnOfEmptyKey
 }
 
 // Open implements gstorm.Opener.

@@ -79,6 +79,16 @@ func (b *bolt) countResult(rows []*Row, values []any) {
 	}
 	if partners > 0 {
 		b.figures.matched++
+		b.warnOfEmptyKey(rows)
+	}
+}
+
+// warnOfEmptyKey reports the first result whose rows have only an empty text as their key.
+func (b *bolt) warnOfEmptyKey(rows []*Row) {
+	hasEmptyKey := func(r *Row) bool { return r != nil && r.group != nil && r.group.key == `[""]` }
+	if !b.sawEmptyKey && slices.ContainsFunc(rows, hasEmptyKey) {
+		b.sawEmptyKey = true
+		b.keyTypes.log.Warn(eventtime.EmptyKeyWarning)
 	}
 }
 

@@ -174,20 +174,37 @@ func (w *databaseWriter) planMigrations(ctx context.Context, announced []announc
 
 // checkKey returns an error if a copy would identify its rows by a key that its source no longer has. The sink waits then.
 func (w *databaseWriter) checkKey(ctx context.Context, m migration, target tableschema.Copy) error {
-	isKeyUnchanged := m.previous == nil || slices.Equal(m.previous.Key, m.source.Key)
+	isKeyUnchanged := m.previous != nil && slices.Equal(m.previous.Key, m.source.Key)
 	if isKeyUnchanged || len(target.Columns) == 0 || w.changes.values.Has("upsert") {
 		return nil
 	}
 	clear(w.changes.tables) // the user may have changed the key since
 	table, err := w.changes.describe(ctx, m.name)
-	if err != nil || !m.source.HasReplacedKey(m.previous, table.Key) {
+	if err != nil {
 		return err
+	}
+	if m.previous == nil {
+		w.warnOfOtherKey(m, table.Key)
+	}
+	if !m.source.HasReplacedKey(m.previous, table.Key) {
+		return nil
 	}
 	fix := "give it the new key"
 	if w.changes.values.Bool(migrateOption) {
 		fix = "rename or drop that table of the copy, and the sink creates and fills it again"
 	}
 	return fmt.Errorf("table %s has the primary key (%s), and its source has (%s) now: %s", m.name, strings.Join(table.Key, ", "), strings.Join(m.source.Key, ", "), fix)
+}
+
+// warnOfOtherKey names a copy whose primary key lacks a column of its source's. That is no error, because it may be unique there too.
+func (w *databaseWriter) warnOfOtherKey(m migration, key []string) {
+	isMissing := func(name string) bool {
+		return !slices.ContainsFunc(key, func(own string) bool { return strings.EqualFold(own, name) })
+	}
+	if w.changes.several && len(key) > 0 && slices.ContainsFunc(m.source.Key, isMissing) {
+		w.changes.log.Warn(fmt.Sprintf("table %s has the primary key (%s), and its source has (%s), so different rows of the source can replace each other: give it the key of the source",
+			m.name, strings.Join(key, ", "), strings.Join(m.source.Key, ", ")))
+	}
 }
 
 // migrate runs the steps of migrations, outside of a transaction.

@@ -91,7 +91,7 @@ func Settle(t *gstorm.Topology, builtins gstorm.Builtins) (problems gstorm.Probl
 			g.decideNetChanges(c)
 		}
 	}
-	return slices.Concat(problems, g.keepOrderOfKeys(), g.readLogsInOrder(), g.sharedTargets(), g.staleLookups())
+	return slices.Concat(problems, g.keepOrderOfKeys(), g.readLogsInOrder(), g.sharedTargets(), g.staleLookups(), g.filteredCopies())
 }
 
 // sharedTargets warns of sinks that apply changes to different columns of one table, because a delete by either removes the whole row.

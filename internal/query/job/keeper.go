@@ -68,6 +68,7 @@ func (k *keeper) Open(ctx context.Context, task *gstorm.TaskContext) error {
 		k.plan.Context.OnFirstMiss = func(key value.Row) { k.log.Warn(eventtime.MissWarning, "key", fmt.Sprint(key)) }
 	}
 	if k.log != nil {
+		k.plan.Context.OnFirstEmptyKey = func() { k.log.Warn(eventtime.EmptyKeyWarning) }
 		k.plan.Context.OnFirstBackdated = func(key value.Row, at any) {
 			k.log.Warn(eventtime.BackdatedWarning, "key", fmt.Sprint(key), "valid_from", at)
 		}

@@ -76,6 +76,8 @@ type Context struct {
 	OnFirstWithoutVersion func(key value.Row, at any)
 	// OnFirstBackdated is called with the key and the time of the first version that a temporal join gets after it has passed that; it may be nil.
 	OnFirstBackdated func(key value.Row, at any)
+	// OnFirstEmptyKey is called when a join first pairs rows whose only key is an empty text; it may be nil.
+	OnFirstEmptyKey func()
 
 	lateness        Lateness // nil: there is none
 	keeps, corrects bool     // as lateness has them

@@ -81,6 +81,17 @@ func (p *Pairing) holds(pair value.Row) bool {
 	return true
 }
 
+// emptyKey is the key of a row whose only key is an empty text.
+var emptyKey = string(value.AppendKey(nil, ""))
+
+// notePairedKey is called with the key of a row that has got a partner.
+func (c *Context) notePairedKey(key string) {
+	if report := c.OnFirstEmptyKey; key == emptyKey && report != nil {
+		c.OnFirstEmptyKey = nil
+		report()
+	}
+}
+
 // Join pairs the rows of two inputs. Without Bounds it keeps all rows, and updates its result at each change of either.
 type Join struct {
 	Pairing
@@ -319,6 +330,9 @@ func (j *Join) meet(c *Context, result []Change, side int, change Change, key, f
 	})
 	for _, e := range changed {
 		others.Put(e.Key, e.Row)
+	}
+	if partners > 0 {
+		c.notePairedKey(key)
 	}
 	return result, partners
 }

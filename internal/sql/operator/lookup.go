@@ -181,7 +181,8 @@ func (l *Lookup) join(c *Context, row value.Row) (result []Change) {
 		}
 		return true
 	}
-	if key, ok := l.key(0, row); ok && !l.Versioned {
+	key, ok := l.key(0, row)
+	if ok && !l.Versioned {
 		l.Rows.Scan(key, "", try)
 	} else if ok {
 		if _, version := l.Rows.Last(key, timeKey(timeAt(row, l.Times[0]))); version != nil && version[0] != int64(0) {
@@ -190,6 +191,9 @@ func (l *Lookup) join(c *Context, row value.Row) (result []Change) {
 			c.OnFirstWithoutVersion = nil
 			report(l.exportedKey(0, row), value.Export(row[l.Times[0]]))
 		}
+	}
+	if result != nil {
+		c.notePairedKey(key)
 	}
 	if result == nil && l.Outer {
 		return added(l.pair(0, row, nil))

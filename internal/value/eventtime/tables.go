@@ -42,3 +42,7 @@ const NoVersionWarning = "the temporal join drops a row, because its table has n
 // BackdatedWarning is for the first version of a temporal join's table that arrives after the join has passed the time from which it is valid.
 const BackdatedWarning = "a row of the table is valid from a time that the temporal join has passed, so the results since then were computed without it. " +
 	"To correct them, run the job with --rebuild NAME for each table after the join, and --since with that time. gstorm verify shows which rows differ, but not those of open windows"
+
+// EmptyKeyWarning is for the first rows that a join pairs because their only key is an empty text.
+const EmptyKeyWarning = "the join pairs rows whose key is an empty text, as that of an empty cell of CSV is. " +
+	"If that stands for a missing value, make it null before the join, as nullif(COLUMN, '') does in SQL"
