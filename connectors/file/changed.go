@@ -92,7 +92,8 @@ func (p place) edit(task *gstorm.TaskContext, name string) error {
 			slog.String("file", name), slog.Int64("line", p.Line))
 		return nil
 	}
-	return history.Changed(fmt.Errorf("%s was read up to line %d, and has been changed before that place. --accept-loss continues without the change, %s", name, p.Line, p.afterEdit()))
+	cause := fmt.Errorf("%s was read up to line %d, and has been changed before that place. --accept-loss continues without the change, %s", name, p.Line, p.afterEdit())
+	return &history.ChangedError{Cause: cause, File: name}
 }
 
 // afterEdit says where skipEdited continues.

@@ -26,7 +26,7 @@ import (
 const fewestEditedLines = 2
 
 // repairAdvice ends a warning about rows that may have been counted wrongly.
-const repairAdvice = "start with --reset-state SPOUT and --rebuild NAME for each query or branch after the spout. " +
+const repairAdvice = "start with --reset-state SPOUT and --rebuild NAME for each query or branch after the spout, with --write if their sinks have keys. " +
 	"The file that is no longer there counts as a gap: if no other is gone, add --accept gaps,totals,deletes"
 
 // identifyEdited finds the edited versions of known files among unknown entries.

@@ -283,8 +283,9 @@ func (t *tail) returnTo(p place, task *gstorm.TaskContext, l line.Limits) error 
 		return t.skipEdited(p, read)
 	}
 	if wasWholeUpload := p.Size > 0 && !logname.IsLog(t.name) && !acceptsLoss(task); wasWholeUpload {
-		return history.Changed(fmt.Errorf("%s was read up to line %d (byte %d), and is another file now. If it has only new rows, --accept-loss reads it from its beginning; "+
-			"an upload with a name of its own needs no flag. If it corrects the former file, that flag would count both, unless a key replaces the rows", t.name, p.Line, p.Offset))
+		cause := fmt.Errorf("%s was read up to line %d (byte %d), and is another file now. If it has only new rows, --accept-loss reads it from its beginning; "+
+			"an upload with a name of its own needs no flag. If it corrects the former file, that flag would count both, unless a key replaces the rows", t.name, p.Line, p.Offset)
+		return &history.ChangedError{Cause: cause, File: t.name}
 	}
 	fate := "is another file now"
 	if t.info.Size() < min(p.Offset, longestBeginning) {

@@ -116,7 +116,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 	var gone []*pastFile
 	for _, p := range lost {
 		if i := slices.IndexFunc(others, func(e *entry) bool { return p.mayBeEditedTo(e, r.limits) }); i >= 0 {
-			others, extent.IsEdited, extent.Latest = slices.Delete(others, i, i+1), true, max(extent.Latest, p.Latest)
+			others, extent.AnyEdited, extent.Latest = slices.Delete(others, i, i+1), p.Name, max(extent.Latest, p.Latest)
 			p.noteEditIn(&extent, len(r.past) > 1)
 		} else {
 			extent.Removed, gone = append(extent.Removed, p.loss()), append(gone, p)

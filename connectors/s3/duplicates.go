@@ -34,7 +34,7 @@ func (b *bucket) noteContent() {
 	hash, recent := sum[:hashBytes], b.last.recent
 	if bytes.Contains(recent, hash) {
 		b.task.Logger.Warn("an object has the same content as one that was read, so its rows count again: a table with a key, or a step that removes duplicates, prevents that. "+
-			"Archive objects outside of the prefix. If it was sent twice, remove it, and start with --reset-state SPOUT and --rebuild NAME for each query or branch after the spout. "+
+			"Archive objects outside of the prefix. If it was sent twice, remove it, and start with --reset-state SPOUT and --rebuild NAME for each query or branch after the spout, with --write if their sinks have keys. "+
 			"An object that is no longer there counts as a gap: if no other is gone, add --accept gaps,totals,deletes",
 			slog.String("object", b.last.Object), slog.String("etag", info.ETag))
 		return

@@ -205,6 +205,9 @@ func (s *nativeSpout) prepareRepair(ctx context.Context, err error) error {
 	if edits, _, _ := s.Env.Plan.Config.Strings(gstorm.StateEdits); len(edits) > 0 && strings.Contains(flags, "--rebuild") { // the next run would take the same flags for applied
 		flags += fmt.Sprintf(" --set %s=%s", gstorm.RebuildID, time.Now().UTC().Format("20060102T150405.000"))
 	}
+	if changed.File != "" && s.Env.Plan.Visible().OnlyFeedsVersions(s.Component.ID) {
+		err = fmt.Errorf("%s was edited since the job has read it. If you have only added rows, --reset-state %s reads it again", changed.File, s.Component.ID)
+	}
 	if s.Env.Plan.Visible().FeedsVersions(s.Component.ID) {
 		return fmt.Errorf("%w. A temporal join needs the former versions for all earlier rows: to change a value from a time on, restore the file, and append a row. "+
 			"Only if the former versions were wrong, add %s, which computes all results from the present ones, and drops the rows that are left without a version", err, flags)

@@ -29,7 +29,7 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		twice := r.recounting(spout.ID, map[string]bool{})
 		recount := fmt.Sprintf("%s reads the source again, so its rows count twice in %s", e.flag(), strings.Join(twice, ", "))
 		if r.version.OnlyFeedsVersions(spout.ID) {
-			recount = fmt.Sprintf("%s leaves the former versions in %s, so one that you have removed or moved to another time still applies there, also to future rows. "+
+			recount = fmt.Sprintf("%s is right if you have only added rows. It leaves the former versions in %s, so one that you have removed or moved to another time still applies there, also to future rows. "+
 				"To override a version instead, restore the file, and append a row with its key and time", e.flag(), strings.Join(twice, ", "))
 		}
 		switch {

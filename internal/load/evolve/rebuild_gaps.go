@@ -22,7 +22,7 @@ type gaps struct {
 	spouts    []string
 	clauses   []string
 	until     int64 // see history.Extent.GoneUntil
-	hasEdits  bool  // see history.Extent.IsEdited
+	hasEdits  bool  // see history.Extent.AnyEdited
 	isUndated bool  // until does not cover all of them
 	written   int64 // see history.Extent.GoneWritten
 	present   int64 // the time that the input has reached, or else that of the checkpoint
@@ -90,7 +90,7 @@ func (p *Plan) doubtSkippedEdit(missing gaps) {
 // repair is plan.Plan.RepairFlags of the spout. hasLostFiles says that files had expired before its last reset, which the extent does not know.
 // It is called for each spout that lacks input.
 func (g *gaps) noteHole(repair string, extent history.Extent, hasLostFiles bool) {
-	lacksItsBeginning := extent.HasExpired || hasLostFiles || extent.Hole == "" && !extent.IsEdited
+	lacksItsBeginning := extent.HasExpired || hasLostFiles || extent.Hole == "" && extent.AnyEdited == ""
 	g.hasExpired = g.hasExpired || lacksItsBeginning
 	if extent.Hole == "" {
 		return
@@ -143,7 +143,7 @@ func (g gaps) end() int64 {
 
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
 func (p *Plan) guardAgainst(missing gaps) {
-	p.rebuild.Lossy, p.hasGaps, p.hasEditedFile = true, true, missing.hasEdits
+	p.rebuild.Lossy, p.hasGaps = true, true
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
 	precedesWrite := false // a range begins before the last file that is gone was written
@@ -185,7 +185,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		p.undatedGaps = cause
 		return
 	case missing.hasEdits:
-		advice = ". A file that was edited is only read again with --reset-state SPOUT"
+		advice = fmt.Sprintf(". A file that was edited, as %s was, is only read again with --reset-state SPOUT", p.editedFile)
 	case precedesWrite && canLimit:
 		p.safeSince = p.firstSince(missing.written + timerange.MostEast.Milliseconds())
 		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",

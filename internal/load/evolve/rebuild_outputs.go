@@ -132,6 +132,9 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	found.mayBeRecord = keepsHighest && !found.hasState
 	if found.time != nil {
 		found.hasOwnPeriod = aggregates && found.time.Period == timerange.Period{} && r.isComputedByCode(exit.From, found.time.Field)
+		if found.hasOwnPeriod {
+			found.time.Short = timerange.Day
+		}
 		isDatabase := to.of.Implementation.Options["upsert"] != nil
 		found.firstWritten = r.stored(exit.To).firstWritten(found.time.Field)
 		found.isUnwritten = isDatabase && r.stored(exit.To).hasWrittenNothing()
@@ -253,12 +256,14 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 		}
 		candidates = append(candidates, stream.Fields...)
 	}
-	zone, period, hasWindows := "", timerange.Period{}, false
+	var period, short timerange.Period
+	zone, hasWindows := "", false
 	for _, id := range r.upstream(exit.From) {
 		n := r.part(id)
-		if period = period.Longer(r.traitsOf(id).Period); n.Kind == "window" {
+		if period, short = period.Longer(r.traitsOf(id).Period), short.LongerShort(r.traitsOf(id).Short); n.Kind == "window" {
+			own := periodOf(n.of.Implementation.Options)
 			zone, _ = n.of.Implementation.Options["zone"].(string)
-			period, hasWindows = period.Longer(periodOf(n.of.Implementation.Options)), true
+			period, short, hasWindows = period.Longer(own), short.LongerShort(own), true
 		}
 	}
 	if isPerEvent { // so that one --since cuts all tables of a job at the same moment
@@ -284,7 +289,10 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 	} else if slices.Contains(candidates, end) {
 		field = end
 	}
-	return &timerange.Column{Field: field, IsDate: kindOf(field) == value.DateKind, IsEnd: field == end, Zone: zone, HasOffset: kindOf(field) != value.TimestampKind, Period: period}
+	return &timerange.Column{
+		Field: field, IsDate: kindOf(field) == value.DateKind, IsEnd: field == end,
+		Zone: zone, HasOffset: kindOf(field) != value.TimestampKind, Period: period, Short: short,
+	}
 }
 
 // zoneOfWindows returns the zone that all windows of the version have; "": they have none, or several.

@@ -66,7 +66,8 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		if len(extent.Missing) > 0 {
 			missing.spouts = append(missing.spouts, spout)
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
-			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.IsEdited
+			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.AnyEdited != ""
+			p.editedFile = cmp.Or(p.editedFile, extent.AnyEdited)
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
 			missing.noteHole(p.repairs[spout], extent, hasLostFiles)
 			missing.written = max(missing.written, extent.GoneWritten)
@@ -218,8 +219,8 @@ func (p *Plan) Unread() string { return summary(p.unread) }
 // HasGaps reports whether a part of the history is known to be gone, also if it is before the range. It follows Survey.
 func (p *Plan) HasGaps() bool { return p.hasGaps }
 
-// HasEditedFile reports whether a gap of the history is a file that is there in another version, which a replay leaves out. It follows Survey.
-func (p *Plan) HasEditedFile() bool { return p.hasEditedFile }
+// EditedFile returns a file that is there in another version than the job has read, so that a replay leaves it out; "": none is. It follows Survey.
+func (p *Plan) EditedFile() string { return p.editedFile }
 
 // UndatedGaps returns what is gone of the history, if only --since says that it is before the range; otherwise "". It follows Survey.
 func (p *Plan) UndatedGaps() string { return p.undatedGaps }
@@ -348,7 +349,7 @@ type rebuildPlan struct {
 	floorWarnings []string    // see FloorWarnings
 	undatedGaps   string      // see UndatedGaps
 	hasGaps       bool        // see HasGaps
-	hasEditedFile bool        // see HasEditedFile
+	editedFile    string      // see EditedFile
 	safeSince     string      // see SafeSince
 	comparesParts bool        // the user of Recompute has accepted gaps
 	isUnsurveyed  bool        // a source has not answered

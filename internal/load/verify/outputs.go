@@ -93,7 +93,7 @@ func (v *verification) obstacleOf(c *plan.Component, output *Output) string {
 	if !p.Rebuild().Exits[0].Upserts && isKeyed && v.capturedBefore(c.ID) == nil {
 		return "its key is no field of its tuples"
 	}
-	if p.HasGaps() && !p.HasEditedFile() {
+	if p.HasGaps() && p.EditedFile() == "" {
 		output.storingSink, output.isComparableLater = p.StoringSink(c.ID), p.SafeSince() != ""
 	}
 	return v.judge(p, output)
@@ -111,10 +111,10 @@ func (v *verification) sharesTable(sink *plan.Component) bool {
 // judge returns the first doubt about an output that is not accepted.
 func (v *verification) judge(p *evolve.Plan, output *Output) string {
 	output.lacksInput, output.hasGaps = slices.ContainsFunc(p.Doubts(), losesInput), p.HasGaps()
+	if file := p.EditedFile(); file != "" { // a replay leaves it out, so each of its rows would seem to be extra
+		return file + " was edited since the job has read it. The next start of gstorm run names the repair: verify afterwards"
+	}
 	for _, d := range p.Doubts() {
-		if d.Reason == consent.Gaps && p.HasEditedFile() && !v.accepts(d.Reason) {
-			return d.Text + ". That is a flag of gstorm run, whose next start names the whole repair: verify afterwards"
-		}
 		if onlyGrowsUsually := d.Reason == consent.Lookups; !onlyGrowsUsually && !v.accepts(d.Reason) {
 			return fmt.Sprintf("%s. %s compares it all the same", d.Text, d.Reason.Flag())
 		}

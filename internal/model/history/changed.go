@@ -6,6 +6,8 @@ type ChangedError struct {
 	Cause error
 	// Repair replaces these flags; "": it does not.
 	Repair string
+	// File is the file that was edited before its offset, if the rest of the cause is only advice for events; otherwise "".
+	File string
 }
 
 // Error returns that of the cause.

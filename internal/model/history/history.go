@@ -26,8 +26,8 @@ type Extent struct {
 	Records, Bytes int64
 	// Missing has a clause for each part that is gone, such as "retention has deleted the offsets 0 to 99 of orders/0".
 	Missing []string
-	// IsEdited says that one of these parts is a file that is still there in another version, so it need not be old.
-	IsEdited bool
+	// AnyEdited is one of these parts that is a file which is still there in another version, so it need not be old; "": none is.
+	AnyEdited string
 	// Edited is the earliest of those files, and EditedUntil the latest time that its rows had, in milliseconds since 1970: their event time, or
 	// else that of the file. "" and 0: no such time is known.
 	Edited      string

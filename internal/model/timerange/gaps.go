@@ -1,6 +1,7 @@
 package timerange
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -36,6 +37,9 @@ func (r *Range) BeginsWith(at int64) bool {
 
 // FirstAfter returns the earliest --since whose range begins after a time.
 func (c Column) FirstAfter(goneUntil int64) *history.Bound {
+	if !c.IsEnd && !c.IsDate {
+		c.Period = cmp.Or(c.Period, c.Short)
+	}
 	begun := c.Period.begin(time.UnixMilli(goneUntil).In(c.location())).UnixMilli()
 	if slides := c.Period.Step > 0 && c.Period.Step < c.Period.Length; slides { // the last window that has it counts
 		begun = goneUntil

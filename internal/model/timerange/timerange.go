@@ -36,6 +36,8 @@ type Column struct {
 	HasOffset bool   `json:"offset,omitempty"`
 	// Period is what a row covers. Only Since needs it.
 	Period Period `json:"-"`
+	// Short is what a row covers if Period is zero; zero: a moment, or the day of a date.
+	Short Period `json:"-"`
 }
 
 // Monthly returns the column for rows that cover months.
@@ -46,7 +48,7 @@ func (c Column) Monthly() Column {
 
 // Period is the time that a row covers. The zero value stands for a day or less.
 type Period struct {
-	Calendar string // week, month, quarter or year
+	Calendar string // day, week, month, quarter or year
 	Offset   time.Duration
 	// Length and Step are those of other windows.
 	Length, Step time.Duration
@@ -57,6 +59,21 @@ func (p Period) Longer(other Period) Period {
 	const day = 24 * time.Hour
 	days := map[string]time.Duration{"week": 7, "month": 31, "quarter": 92, "year": 366}
 	if max(days[other.Calendar]*day, other.Length) > max(days[p.Calendar]*day, p.Length, day) {
+		return other
+	}
+	return p
+}
+
+// Day is the period of a date. Its length is that without a change of the clocks.
+var Day = Period{Calendar: "day", Length: 24 * time.Hour}
+
+// LongerShort returns the period that covers more, of those that cover a day or less.
+func (p Period) LongerShort(other Period) Period {
+	tumblesDaily := other.Length == Day.Length && cmp.Or(other.Step, other.Length) == other.Length
+	if other.Calendar == Day.Calendar || tumblesDaily {
+		other.Calendar, other.Length = Day.Calendar, Day.Length
+	}
+	if other.Length > p.Length && other.Length <= Day.Length {
 		return other
 	}
 	return p
@@ -107,7 +124,8 @@ type Range struct {
 
 var beginsWithDate = regexp.MustCompile(`^\d{4}-\d\d-\d\d`)
 
-// Since returns the range of the flag --since. A time without an offset is in the column's zone. The range has all of a period that it overlaps.
+// Since returns the range of the flag --since. A time without an offset is in the column's zone. The range has all of a period that it overlaps,
+// except that a date leaves out the short periods that have begun on the day before.
 func (c Column) Since(text string) (*Range, error) {
 	zone, given := c.Zone, text
 	if c.IsDate { // its days are those of the user's clock
@@ -122,11 +140,25 @@ func (c Column) Since(text string) (*Range, error) {
 	if err != nil || !beginsWithDate.MatchString(text) {
 		return nil, fmt.Errorf("--since %s: expected a date or a time, such as 2026-03-02 or 2026-03-02T08:00:00+01:00", given)
 	}
+	if hasTimeOfDay := len(text) > len(time.DateOnly); hasTimeOfDay && !c.IsEnd {
+		at = c.beginShort(at.In(c.location()))
+	}
 	r.Asked, r.Begun = at.UnixMilli(), c.Period.begin(at).UnixMilli()
 	if r.From = r.Begun; c.IsEnd {
 		r.From = r.Asked + 1
 	}
 	return r, nil
+}
+
+// beginShort returns the time of the first row that has a moment, if rows cover a day or less. Otherwise it returns that moment.
+func (c Column) beginShort(at time.Time) time.Time {
+	switch {
+	case c.Period != Period{}:
+		return at
+	case c.IsDate:
+		return Day.begin(c.Short.begin(at))
+	}
+	return c.Short.begin(at)
 }
 
 var usualFormat, _ = eventtime.NewFormat("", "") // it has no errors
@@ -183,6 +215,8 @@ func (c Column) After(at int64) *history.Bound {
 	switch months := map[string]int{"month": 1, "quarter": 3, "year": 12}[c.Period.Calendar]; {
 	case months > 0:
 		next = next.AddDate(0, months, 0)
+	case c.Period.Calendar == Day.Calendar:
+		next = next.AddDate(0, 0, 1)
 	case c.Period.Calendar == "week":
 		next = next.AddDate(0, 0, 7)
 	default:

@@ -49,6 +49,8 @@ type Traits struct {
 	Window timerange.Period
 	// Period is the longest time that a row of its windows or groups is known to cover.
 	Period timerange.Period
+	// Short is the same among those of a day or less.
+	Short timerange.Period
 	// Volatile has a clause for each reason why the same input can give another result at another time.
 	Volatile []consent.Doubt
 }
@@ -97,7 +99,10 @@ func (v *Version) Timing() (facts []string) {
 }
 
 // truncation matches the calls that give the beginning of a period. One that is no key only makes a range begin earlier.
-var truncation = regexp.MustCompile(`date_trunc\s*\(\s*'(week|month|quarter|year)'|\bto\s+(week|month|quarter|year)\s*\)`)
+var truncation = regexp.MustCompile(`date_trunc\s*\(\s*'(\w+)'|\bto\s+(\w+)\s*\)`)
+
+// shortUnits has the lengths of the units of a truncation that are a day or less.
+var shortUnits = map[string]time.Duration{"minute": time.Minute, "hour": time.Hour, "day": timerange.Day.Length}
 
 // traitsOf takes the option stage.
 func traitsOf(statements []string, number int) (t Traits) {
@@ -120,7 +125,8 @@ func traitsOf(statements []string, number int) (t Traits) {
 		t.AllTimeStep = "a join of two streams without a limit on their times"
 	}
 	for _, found := range truncation.FindAllStringSubmatch(strings.ToLower(strings.Join(statements, ";")), -1) {
-		t.Period = t.Period.Longer(timerange.Period{Calendar: found[1] + found[2]})
+		unit := found[1] + found[2]
+		t.Period, t.Short = t.Period.Longer(timerange.Period{Calendar: unit}), t.Short.LongerShort(timerange.Period{Length: shortUnits[unit]})
 	}
 	last := p.Stages[len(p.Stages)-1]
 	t.OnlyLooksUp = !p.Updating && onlyLooksUp(p, last, last.Root, false)
@@ -245,7 +251,7 @@ func (t *Traits) add(n *operator.Node) {
 	}
 	if w := operator.WindowsBefore(n); w != nil {
 		own := timerange.Period{Length: micros(w.Size), Step: micros(w.Step), Offset: micros(w.Offset)}
-		t.Window, t.Period = cmp.Or(t.Window, own), t.Period.Longer(own)
+		t.Window, t.Period, t.Short = cmp.Or(t.Window, own), t.Period.Longer(own), t.Short.LongerShort(own)
 	}
 	if ttl != nil {
 		t.doubt(consent.Clock, "has a time to live, so expired keys come back")
