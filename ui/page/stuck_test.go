@@ -1,8 +1,10 @@
 package page_test
 
 import (
+	"net/http"
 	"testing"
 
+	"github.com/gstorm/gstorm/internal/testkit/harness"
 	"github.com/gstorm/gstorm/spec/libraries"
 )
 
@@ -13,7 +15,11 @@ func TestAStuckTupleAndASinkThatIsDown(t *testing.T) {
 	}
 	libraries.Programs(t, "python3")
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	b := openAt(t, startRun(t, "testdata/stuck.py", "--state", t.TempDir()))
+	address := startRun(t, "testdata/stuck.py", "--state", t.TempDir())
+	harness.WaitFor(t, func() bool { // the page is served before the topology has started
+		return harness.Get(t, address+"/v1/topologies/shop/view", new(any)) == http.StatusOK
+	})
+	b := openAt(t, address)
 	shows := func(selector, text string) {
 		t.Helper()
 		b.wait("[...document.querySelectorAll('" + selector + "')].some(e => e.checkVisibility() && e.textContent.includes('" + text + "'))")

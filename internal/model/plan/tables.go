@@ -118,6 +118,11 @@ func (c *Component) ReloadsByDifference() bool {
 	return c.Implementation.Type == gstorm.BuiltinImplementation && c.Implementation.Options[history.ReloadKeyOption] != nil
 }
 
+// ReadsLogOfChanges reports whether the component is a spout whose later files replace the rows of earlier ones.
+func (c *Component) ReadsLogOfChanges() bool {
+	return c.Kind == gstorm.SpoutKind && Names(c.Implementation.Options[history.LogKeyOption]) != nil
+}
+
 // IsLive reports whether a spout may run on after the files and tables of the topology were read.
 func (p *Plan) IsLive() bool {
 	return slices.ContainsFunc(p.Components, func(c Component) bool {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/gstorm/gstorm"
-	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 )
 
@@ -95,7 +94,7 @@ func (g *graph) warnOfTasks(step, table *gstorm.Component, key []string) gstorm.
 // readLogsInOrder gives one task to each spout whose later files replace the rows of earlier ones, and returns a warning for each that had more.
 func (g *graph) readLogsInOrder() (problems gstorm.Problems) {
 	for i := range g.Components {
-		if c := &g.Components[i]; c.Kind == gstorm.SpoutKind && c.TaskCount() > 1 && plan.Names(c.Implementation.Options[history.LogKeyOption]) != nil {
+		if c := &g.Components[i]; c.TaskCount() > 1 && (&plan.Component{Component: *c}).ReadsLogOfChanges() {
 			c.Parallelism, c.Tasks = 1, 0
 			problems = append(problems, gstorm.Problem{
 				Severity: gstorm.Warning, At: c.At, Hint: "remove its parallelism",

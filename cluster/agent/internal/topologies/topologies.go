@@ -284,6 +284,9 @@ func checkRebalance(t *fsm.Topology, c *api.Change) error {
 		if of := p.Component(id).ReadsStateOf(); of != "" {
 			return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("component %q has as many tasks as %q, whose state it reads: change those", id, of)}
 		}
+		if n > 1 && p.Component(id).ReadsLogOfChanges() {
+			return &api.Error{Kind: api.Invalid, Message: fmt.Sprintf("spout %q needs one task, because the rows of its later files replace those of earlier ones: give more tasks to the bolts after it", id)}
+		}
 	}
 	return nil
 }
