@@ -127,6 +127,7 @@ func (s *spout) Survey(ctx context.Context, _ *gstorm.TaskContext) (history.Exte
 			extent.Unread, extent.New = append(extent.Unread, e.name), append(extent.New, e.name)
 		}
 	}
+	extent.IsInSource = len(extent.Removed) == 0
 	holes := holesAmong(gone, left)
 	expired := slices.DeleteFunc(slices.Clone(gone), func(p *pastFile) bool { return holes[p] })
 	extent.GoneUntil, extent.GoneWritten = endOfGaps(counted, gone, left, len(holes) > 0)

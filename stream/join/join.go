@@ -121,11 +121,12 @@ func (j *Join) AddMarked(side int, key string, at, watermark int64, values []any
 	j.number++
 	j.stored[side]++
 	r := j.newRow(Name{Key: key, Side: side, At: at, Number: j.number, Delay: due - at}, values)
+	isBackdated := due < j.reached && at >= watermark && j.onBackdated != nil && !j.hasVersion(r)
 	if due >= j.reached {
 		heap.Push(&j.waiting, r)
 	} else if !j.replace(r) {
 		return false
-	} else if isInTime := at >= watermark; isInTime && j.onBackdated != nil {
+	} else if isBackdated {
 		j.onBackdated(key, at)
 	}
 	if j.saving {

@@ -3,10 +3,12 @@ package join
 import (
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"math"
 	"slices"
 
 	"github.com/gstorm/gstorm/internal/spill"
+	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
 // A finite table, such as a price list, keeps the versions that later ones have replaced, so that a late row finds that of its time.
@@ -36,6 +38,13 @@ func (j *Join) versionAt(g *group, side int, at int64) (version *Row, isKnown bo
 		return nil, false
 	}
 	return slices.MaxFunc(candidates, func(a, b *Row) int { return cmp.Or(cmp.Compare(a.At, b.At), cmp.Compare(a.number, b.number)) }), true
+}
+
+// hasVersion reports whether the table of a row already has its values for its time, as when a file is read again.
+func (j *Join) hasVersion(r *Row) bool {
+	stored, _ := j.versionAt(r.group, r.side, r.At)
+	isSame := func(a, b any) bool { return fmt.Sprint(packed.Portable(a)) == fmt.Sprint(packed.Portable(b)) } // a restored value has come through JSON
+	return stored != nil && slices.EqualFunc(stored.Values, r.Values, isSame)
 }
 
 // evictFormer moves the former versions of a key to disk, as far as they are saved.

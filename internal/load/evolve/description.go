@@ -97,6 +97,8 @@ type part struct {
 	Floor *timerange.Floor `json:"floor,omitempty"`
 	// Since is the --since of the last rebuild of an output; "": that had none.
 	Since string `json:"since,omitempty"`
+	// Mixed says that an output has rows that a former version of a query or function before it has computed.
+	Mixed bool `json:"mixed,omitempty"`
 	// Filters is the number of filters among its fused steps; nil: it has no such steps, or was described without that number.
 	Filters *int `json:"filters,omitempty"`
 	// Code has a digest for each step of a function over a table, whose query stores the results.

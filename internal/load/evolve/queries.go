@@ -34,6 +34,11 @@ type query struct {
 	Target string `json:"target,omitempty"`
 }
 
+// isEditedTo reports whether the user has changed what a query computes. Both may be nil.
+func (q *query) isEditedTo(next *query) bool {
+	return q != nil && next != nil && !slices.Equal(q.Statements, next.Statements) && string(encode(q.Plan)) != string(encode(next.Plan))
+}
+
 // tablesOf returns Tables for the scans of the query's version or its former one, whose joins can have another order. q may be nil.
 func (q *query) tablesOf(v *job.Version) (tables []table) {
 	if q == nil {

@@ -63,6 +63,7 @@ func decideWithRebuild(inv *Inventory, p *plan.Plan, edits []edit, live bool) (*
 	}
 	r.keepFloors()
 	r.keepSinces()
+	r.markMixedOutputs()
 	r.warnOfPartialInput(others)
 	r.warnOfEarlierChanges()
 	r.warnOfFlushedWindows()

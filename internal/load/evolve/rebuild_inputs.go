@@ -167,7 +167,7 @@ func (r *rebuilding) replay(from string, table bool) {
 			r.refuse("spout %s can't be read again, so nothing after it can be rebuilt: only built-in spouts with offsets can. Use --reset-state, or backfill a new topology with --first", id)
 		case n.Kind == spoutKind:
 			if n.Earlier != "" && !r.isCaptured(id) { // a snapshot has only the present tables
-				r.doubt(consent.Source, "the history of spout %s includes what it has read from %s, and its source is %s now: %s has it read only that", id, secrets.URL(n.Earlier), secrets.URL(n.Target), flag(Reset, id))
+				r.noteOtherSource(n)
 			}
 			earlier, twice := r.spec.Replays[id]
 			if hasPastRows := !r.isCaptured(id) && !n.of.ReloadsByDifference(); hasPastRows && r.compared != nil { // nothing after the cut may be read
@@ -181,6 +181,16 @@ func (r *rebuilding) replay(from string, table bool) {
 			}
 		}
 	}
+}
+
+// noteOtherSource notes the doubt about a spout whose source was edited. Survey drops it if only the names of its files have changed.
+func (r *rebuilding) noteOtherSource(spout *part) {
+	if r.otherSources == nil {
+		r.otherSources = map[string]consent.Doubt{}
+	}
+	r.otherSources[spout.ID] = consent.Doubt{Reason: consent.Source, Text: fmt.Sprintf(
+		"the history of spout %s includes what it has read from %s, and its source is %s now. If only that should count, run the job with %s",
+		spout.ID, secrets.URL(spout.Earlier), secrets.URL(spout.Target), r.version.RepairFlags(spout.of))}
 }
 
 // finishFirst is the advice if a checkpoint carries tuples that a rebuild can't take over.

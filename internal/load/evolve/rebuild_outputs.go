@@ -32,6 +32,9 @@ func (r *rebuilding) addExits() {
 		if isRanged || rewritesAllRows {
 			r.warnOfLastSince(e.To)
 		}
+		if rewritesAllRows && !isRanged {
+			r.doubtFormerRules(e.To, result.time != nil && !result.isTotal)
+		}
 		switch {
 		case isRanged:
 			exit.Prunes, exit.View = exit.Prunes && !isNew && result.boundsDeletes, exit.View && result.boundsDeletes
@@ -204,6 +207,38 @@ func (r *rebuilding) keepSinces() {
 			r.part(id).Since = o.Since
 		}
 	}
+}
+
+// markMixedOutputs sets part.Mixed, unless the rebuild writes all rows of an output again.
+func (r *rebuilding) markMixedOutputs() {
+	stored := r.inv.storedParts(r.parts)
+	edited := slices.Clone(r.editedSteps)
+	for _, o := range stored {
+		if n := r.part(r.ids[o.ID]); n != nil && o.Query.isEditedTo(n.Query) {
+			edited = append(edited, n.ID)
+		}
+	}
+	for _, o := range stored {
+		n := r.part(r.ids[o.ID])
+		if n == nil || n.of == nil || n.Kind != sinkKind && n.Kind != viewKind {
+			continue
+		}
+		isRewritten := r.spec != nil && slices.ContainsFunc(r.spec.Exits, func(e plan.Exit) bool { return e.To == n.ID && e.Upserts && e.Range == nil })
+		n.Mixed = !isRewritten && (o.Mixed || overlap(r.upstream(n.ID), edited))
+	}
+}
+
+// doubtFormerRules asks for consent if the reset of a spout, which is meant to correct the input, would also apply an earlier edit to older rows.
+func (r *rebuilding) doubtFormerRules(output string, hasTime bool) {
+	isReset := func(spout string) bool { return r.former(spout) != nil && r.startsEmpty(spout) }
+	if former := r.former(output); former == nil || !former.Mixed || !slices.ContainsFunc(sourcesOf(r.version, output), isReset) {
+		return
+	}
+	advice := "If they should stay, let the rule depend on the time of a row"
+	if hasTime {
+		advice += ", or write --since with the first day that needs the correction, in place of --write"
+	}
+	r.doubt(consent.Rules, "%s has rows from before an edit of the job, and the rebuild computes them by the present rules. %s", plan.ShortName(output), advice)
 }
 
 // warnOfLastSince says that a rebuild includes rows which the last rebuild of an output has left alone.

@@ -62,6 +62,9 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 	var missing gaps
 	for _, spout := range slices.Sorted(maps.Keys(p.rebuild.Replays)) {
 		extent, n := p.surveySource(s, spout, strict), find(p.described.Parts, spout)
+		if d, isEdited := p.otherSources[spout]; isEdited && !extent.IsInSource {
+			p.doubt(d)
+		}
 		hasLostFiles := n != nil && n.Lost != nil
 		if len(extent.Missing) > 0 {
 			missing.spouts = append(missing.spouts, spout)
@@ -327,6 +330,8 @@ type rebuildPlan struct {
 	offers       map[string]map[string]history.Range
 	resetFiles   map[string]*resetFiles // see noteResetFiles
 	rangedResets []string               // see noteRangedResets
+
+	otherSources map[string]consent.Doubt // by spout; see noteOtherSource
 
 	versionSpouts []string // see plan.Plan.FeedsVersions
 	readAhead     []string // those whose versions after the cut the rebuild gets, too

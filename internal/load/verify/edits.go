@@ -47,7 +47,7 @@ func (v *verification) withSharedCause(differing []*Output) (others []*Output) {
 			continue
 		}
 		leftOut := fmt.Sprintf("it has results of %s, but the repair leaves it out, because a part of its input may be gone. If %s, its rows stay wrong too: ", cause.what, cause.change)
-		isEqual := output.Tables != nil && !output.Differs()
+		isEqual := output.Tables != nil && (!output.Differs() || output.isExcused)
 		isProbablyRight := !output.hasStaleWindows && !suggestsChangedRule(differing)
 		switch {
 		case output.Tables == nil && output.lacksInput:

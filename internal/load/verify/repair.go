@@ -73,10 +73,12 @@ func (v *verification) planRepair() {
 			v.keepGonePart(output)
 			v.keepLastRange(output)
 			if v.differsOnlyEarlier(output) && !needsNewWindows {
-				output.Notes = append(output.Notes, "no repair is offered, because all its differences are before "+output.reliableFrom)
+				output.Notes = append(output.Notes, "no repair of these rows is offered, because all its differences are before "+output.reliableFrom)
+				output.isExcused = true
 				continue
 			}
 			if v.hasOnlyForeignRows(output) && !needsNewWindows {
+				output.isExcused = true
 				continue
 			}
 			if output.storingSink != "" {

@@ -66,6 +66,7 @@ type Output struct {
 	lacksInput        bool // a part of the history that it needs is gone
 	mayLoseRows       bool // its extra rows may be right ones, whose input is gone
 	hasStaleWindows   bool // its open windows are known to differ from what the history gives
+	isExcused         bool // it only differs in rows that the repair leaves alone
 	skipsAllRows      bool // its only rows are the earliest ones, which may lack input and still get more
 	isComparableLater bool // it is not compared, but would be with a later --since
 	hasNewFailures    bool // code before it has failed on more tuples than the job has dead letters of

@@ -19,6 +19,7 @@ const (
 	Clock       Reason = "clock"       // a step goes by the processing time
 	Snapshot    Reason = "snapshot"    // a database has its current rows, and not their changes
 	Source      Reason = "source"      // a spout reads something else than it did
+	Rules       Reason = "rules"       // rows that a former version has computed get the present rules
 	Cut         Reason = "cut"         // a sink that is continued can miss or repeat results
 	Unwritten   Reason = "unwritten"   // a sink lacks results that it will not get
 )
@@ -31,7 +32,7 @@ const (
 
 // All returns the reasons for refusals.
 func All() Set {
-	return Set{Gaps, Totals, Corrections, Lookups, Clock, Snapshot, Source, Cut, Unwritten}
+	return Set{Gaps, Totals, Corrections, Lookups, Clock, Snapshot, Source, Rules, Cut, Unwritten}
 }
 
 // Flag returns the flag that accepts the reason.

@@ -26,6 +26,8 @@ type Extent struct {
 	Records, Bytes int64
 	// Missing has a clause for each part that is gone, such as "retention has deleted the offsets 0 to 99 of orders/0".
 	Missing []string
+	// IsInSource says that the present options of the spout are known to match all that it has read.
+	IsInSource bool
 	// AnyEdited is one of these parts that is a file which is still there in another version, so it need not be old; "": none is.
 	AnyEdited string
 	// Edited is the earliest of those files, and EditedUntil the latest time that its rows had, in milliseconds since 1970: their event time, or
