@@ -110,7 +110,7 @@ func (b *buffer) RestoreState(stored string, value json.RawMessage) error {
 	return nil
 }
 
-// tap is the policy of plan.Tap: a buffer that forwards nothing once it is empty, because the watermark of the copy may have moved on by then.
+// tap is the policy of plan.Tap: a buffer that drops all tuples after the cut, because the time of the copy ends there.
 type tap struct{ *buffer }
 
 func newTap(e plan.Edge) tap {
@@ -118,6 +118,8 @@ func newTap(e plan.Edge) tap {
 }
 
 func (p tap) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
-	_, err := p.buffer.keep(t, l)
-	return true, err
+	if p.rebuild.Phase() > plan.Replaying {
+		return true, nil
+	}
+	return p.buffer.keep(t, l)
 }

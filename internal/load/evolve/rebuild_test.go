@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/gstorm/gstorm"
+	"github.com/gstorm/gstorm/internal/model/history"
 	"github.com/gstorm/gstorm/internal/model/plan"
 )
 
@@ -46,6 +47,15 @@ func TestHiddenStateLastsAsLongAsItsPhase(t *testing.T) {
 	}
 }
 
+// wholeSources is a Surveyor whose sources lack nothing.
+type wholeSources struct{}
+
+func (wholeSources) Extent(string, history.Range) (history.Extent, error) {
+	return history.Extent{}, nil
+}
+
+func (wholeSources) Prunes(string) bool { return true }
+
 func TestARebuildThatWouldMissRowsNeedsConsent(t *testing.T) {
 	copies := func(path string) job {
 		return func(b *gstorm.Builder) { source(b, "pay", path).Flow().Filter(all).Name("kept").To(file(b, "out")) }
@@ -65,6 +75,8 @@ func TestARebuildThatWouldMissRowsNeedsConsent(t *testing.T) {
 		}
 		refused, _ := before.run(t, planOf(t, copies(c.path), append(edits, "rebuild out")...))
 		accepted, _ := before.run(t, planOf(t, copies(c.path), append(edits, "rebuild-anyway out")...))
+		refused.Survey(wholeSources{}, true)
+		accepted.Survey(wholeSources{}, true)
 		if !strings.Contains(strings.Join(refused.Refusals, ""), reason) || accepted.Err() != nil || !strings.Contains(strings.Join(accepted.Warnings, ""), reason) {
 			t.Errorf("%s: refusals %q; with consent %v and the warnings %q", reason, refused.Refusals, accepted.Err(), accepted.Warnings)
 		}
