@@ -90,7 +90,8 @@ func (r *rebuilding) keepsFlushedWindows(id string) bool {
 // onlyDelays reports whether the rows of a bolt wait for the watermark, and form no windows.
 func (r *rebuilding) onlyDelays(id string) bool {
 	traits := r.traitsOf(id)
-	return traits.Delays && !traits.Windows || r.part(id).of.Implementation.Name == "once"
+	isTemporalJoin := r.part(id).Kind == "join" && slices.ContainsFunc(r.version.EdgesInto(id), r.version.IsVersionsInput)
+	return traits.Delays && !traits.Windows || isTemporalJoin || r.part(id).of.Implementation.Name == "once"
 }
 
 // releasesAll reports whether a bolt that only delays rows emits all those of the history before the cut, because its input had ended.
