@@ -205,7 +205,7 @@ func (s *nativeSpout) prepareRepair(ctx context.Context, err error) error {
 	if edits, _, _ := s.Env.Plan.Config.Strings(gstorm.StateEdits); len(edits) > 0 && strings.Contains(flags, "--rebuild") { // the next run would take the same flags for applied
 		flags += fmt.Sprintf(" --set %s=%s", gstorm.RebuildID, time.Now().UTC().Format("20060102T150405.000"))
 	}
-	if changed.File != "" && s.Env.Plan.Visible().OnlyFeedsVersions(s.Component.ID) {
+	if changed.File != "" && s.Env.Plan.Visible().HasOnlyVersions(s.Component.ID) {
 		err = fmt.Errorf("%s was edited since the job has read it. If you have only added rows, --reset-state %s reads it again", changed.File, s.Component.ID)
 	}
 	if s.Env.Plan.Visible().FeedsVersions(s.Component.ID) {

@@ -28,13 +28,13 @@ func (r *rebuilding) warnOfPartialInput(edits []edit) {
 		}
 		twice := r.recounting(spout.ID, map[string]bool{})
 		recount := fmt.Sprintf("%s reads the source again, so its rows count twice in %s", e.flag(), strings.Join(twice, ", "))
-		if r.version.OnlyFeedsVersions(spout.ID) {
+		if r.version.HasOnlyVersions(spout.ID) {
 			recount = fmt.Sprintf("%s is right if you have only added rows. It leaves the former versions in %s, so one that you have removed or moved to another time still applies there, also to future rows. "+
 				"To override a version instead, restore the file, and append a row with its key and time", e.flag(), strings.Join(twice, ", "))
 		}
 		switch {
 		case twice == nil:
-		case r.since != "" && r.version.OnlyFeedsVersions(spout.ID):
+		case r.since != "" && r.version.HasOnlyVersions(spout.ID):
 			r.Plan.doubt(consent.Doubt{Reason: consent.Totals, Text: recount})
 		case r.since != "": // without that flag, released versions have only warned
 			r.Plan.doubt(consent.Doubt{Reason: consent.Totals, Text: recount + ", also those before --since. Rebuild these too, with the files that are gone restored"})

@@ -33,6 +33,20 @@ func (p *Plan) OnlyFeedsVersions(id string) bool {
 	return asVersions && !otherwise
 }
 
+// HasOnlyVersions reports whether FeedsVersions holds, and the rows of that spout reach nothing else. Reading them again then repeats no result.
+func (p *Plan) HasOnlyVersions(id string) bool {
+	return p.FeedsVersions(id) && p.onlyReachesVersions(p.Component(id))
+}
+
+func (p *Plan) onlyReachesVersions(from *Component) bool {
+	hasConsumers, only := false, true
+	p.eachSubscription(from, func(to *Component, input int) {
+		isVersions := p.role(to, input) == eventtime.Versions
+		hasConsumers, only = true, only && (isVersions || to.PassesRows() && p.onlyReachesVersions(to))
+	})
+	return hasConsumers && only
+}
+
 // timedUses reports how the bolts that depend on the watermark of a spout of files use its rows. Both results are false for another ID.
 func (p *Plan) timedUses(spout string) (asVersions, otherwise bool) {
 	var follow func(from *Component)
