@@ -42,6 +42,7 @@ type records struct {
 	last     bool   // no more text will follow
 	rest     bool   // the text begins with the rest of a record that was too long
 	rejected *Line  // that record, if it is returned when its end is known
+	hasHole  bool   // a hole was skipped since the last record
 	passed   int64  // number of scanned bytes
 }
 
@@ -60,7 +61,7 @@ func (r *records) Next() (l Line, _ error) {
 		if err := r.skip(); err != nil {
 			return Line{}, err
 		}
-		if r.wholeLine(&l) {
+		if !r.hasHole && r.wholeLine(&l) {
 			return l, nil
 		}
 		size, err := r.size()
@@ -114,6 +115,7 @@ func (r *records) Consumed() int64 { return r.from.Consumed() }
 func (r *records) take(size int) Line {
 	l := r.line(bytes.TrimRight(r.text[:size], " \t\r\n"), r.from.Encoding())
 	l.Offset, l.Number = r.offset, r.number
+	l.FollowsHole, r.hasHole = r.hasHole, false
 	r.drop(size)
 	l.End = r.offset
 	r.begun = true
@@ -178,6 +180,7 @@ func (r *records) skip() error {
 			if size, err = r.hole(); size == 0 {
 				return err
 			}
+			r.hasHole = true
 		case r.lists > 0 && c == ',':
 		case r.lists > 0 && c == ']':
 			r.lists--

@@ -23,6 +23,7 @@ type Splitter struct {
 	number  int64         // of the last line
 	dropped bool          // the line is too long, and its rest is dropped
 	nuls    int           // the NUL bytes with which the line begins, until another byte follows
+	hasHole bool          // those were a hole, and are skipped
 }
 
 // NewSplitter returns a Splitter for a reader. name appears in errors.
@@ -68,7 +69,7 @@ func (s *Splitter) Consumed() int64 { return s.text.Consumed() }
 
 // gather keeps a piece of a line. Of a line that is too long, it keeps only what is needed.
 func (s *Splitter) gather(piece []byte) {
-	if len(s.begun) == 0 && len(piece) > 0 && (piece[0] == 0 || s.nuls > 0) {
+	if mayBeInHole := len(s.begun) == 0 && len(piece) > 0 && (piece[0] == 0 || s.nuls > 0); mayBeInHole {
 		piece = s.skipHole(piece)
 	}
 	room := s.longest + len("\r\n") - len(s.begun)
@@ -89,7 +90,7 @@ func (s *Splitter) skipHole(piece []byte) []byte {
 
 // keepFewNULs begins the line with the NUL bytes that were read, if they are too few for a hole.
 func (s *Splitter) keepFewNULs() {
-	if s.nuls < shortestHole {
+	if s.hasHole = s.nuls >= shortestHole; !s.hasHole {
 		s.begun = append(s.begun, make([]byte, s.nuls)...)
 	}
 	s.nuls = 0
@@ -101,8 +102,8 @@ func (s *Splitter) end() (l Line, ok bool, err error) {
 	if s.nuls > 0 {
 		s.keepFewNULs()
 	}
-	line, dropped, offset := s.begun, s.dropped, s.start
-	s.begun, s.dropped, s.start = s.begun[:0], false, s.read
+	line, dropped, offset, followsHole := s.begun, s.dropped, s.start, s.hasHole
+	s.begun, s.dropped, s.start, s.hasHole = s.begun[:0], false, s.read, false
 	if !dropped {
 		if unix, ended := bytes.CutSuffix(line, []byte("\n")); ended {
 			line = bytes.TrimSuffix(unix, []byte("\r"))
@@ -122,7 +123,7 @@ func (s *Splitter) end() (l Line, ok bool, err error) {
 		line = whole(line[:s.longest])
 	}
 	l = s.line(line, s.text.Encoding())
-	l.Offset, l.End, l.Number = offset, s.read, s.number
+	l.Offset, l.End, l.Number, l.FollowsHole = offset, s.read, s.number, followsHole
 	return l, true, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 
 	"github.com/gstorm/gstorm"
@@ -26,6 +27,8 @@ type Line struct {
 	Text   string
 	Values []any // of a row in CSV, or of JSON if the Cutter has parsed it
 	Err    error // why the line is invalid; nil: it is valid. Text has the readable part
+	// FollowsHole says that the NUL bytes of a hole were skipped before it.
+	FollowsHole bool
 }
 
 // Source supplies lines. A Spout calls Open first and Close last, as the host does with components.
@@ -125,6 +128,9 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		default:
 			return err
 		}
+		if l.FollowsHole {
+			s.warnOfHole(l)
+		}
 		e, err := s.shape(l)
 		if err != nil {
 			return fmt.Errorf("%s, line %d: %w", l.File, l.Number, err)
@@ -145,6 +151,13 @@ func (s *Spout) Next(ctx context.Context, out *gstorm.SpoutCollector) error {
 		if emitted || e.Unread != nil {
 			return nil
 		}
+	}
+}
+
+// warnOfHole names a hole among the lines of a file. One at its beginning is what copytruncate leaves, and has replaced no unread line.
+func (s *Spout) warnOfHole(l Line) {
+	if l.Number > 1 {
+		s.task.Logger.Warn("the file has NUL bytes in place of text, as after a power cut, so lines may be lost there", slog.String("file", l.File), slog.Int64("line", l.Number))
 	}
 }
 
