@@ -147,6 +147,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
 	precedesWrite := false // a range begins before the last file that is gone was written
+	mayBeWhole := false    // describeOverlap has named an earlier --since
 	var cutAt int64        // the time of --since, if it is inside of a period that may lack input
 	for _, r := range p.results {
 		exit := p.rebuild.UpsertingExit(r.output)
@@ -154,10 +155,11 @@ func (p *Plan) guardAgainst(missing gaps) {
 		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps && !isWhole(exit.Range, missing) {
 			isLimited, cutAt = false, exit.Range.Asked
 			cause += describeOverlap(r.output, exit.Range, missing)
-			canLimit = canLimit && missing.until >= exit.Range.Begun
+			mayBeWhole = mayBeWhole || missing.until < exit.Range.Begun
+			canLimit = canLimit && !mayBeWhole
 			p.beginAtSince(exit) // a closed one stays whole
 		}
-		if isLimited && missing.written > 0 && !exit.Range.IsWholeAfter(missing.written) {
+		if isLimited && missing.written > 0 && !exit.Range.IsWholeAfterWrite(missing.written) {
 			isLimited, precedesWrite = false, true
 		}
 		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
@@ -219,7 +221,10 @@ func (p *Plan) guardAgainst(missing gaps) {
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})
 	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" && !skipsEdit {
-		p.Refusals[len(p.Refusals)-1] += ", which can replace a whole row with a part. It is safer to use that --since"
+		last := &p.Refusals[len(p.Refusals)-1]
+		if *last += ", which can replace a whole row with a part"; !mayBeWhole {
+			*last += ". It is safer to use --since " + p.safeSince
+		}
 	}
 }
 

@@ -327,7 +327,25 @@ func (r *rebuilding) timeOf(exit plan.Exit, isPerEvent bool) *timerange.Column {
 	return &timerange.Column{
 		Field: field, IsDate: kindOf(field) == value.DateKind, IsEnd: field == end,
 		Zone: zone, HasOffset: kindOf(field) != value.TimestampKind, Period: period, Short: short,
+		IsZoneSure: r.isUTCTime(exit, field) || kindOf(field) == value.DateKind && r.followsWholeDays(exit, zone),
 	}
+}
+
+// isUTCTime reports whether a field of an exit is one of the planner.Plan.UTCTimes of a query over sources in UTC.
+func (r *rebuilding) isUTCTime(exit plan.Exit, field string) bool {
+	hasZone := func(spout string) bool { return r.part(spout).of.Config[gstorm.TimeZone] != nil }
+	return slices.Contains(r.traitsOf(r.queryOf(exit.From)).UTCTimes, field) && !slices.ContainsFunc(sourcesOf(r.version, exit.From), hasZone)
+}
+
+// followsWholeDays reports whether a flow has windows before an exit, and all of them consist of the days of a zone.
+func (r *rebuilding) followsWholeDays(exit plan.Exit, zone string) bool {
+	windows := slices.DeleteFunc(slices.Clone(r.upstream(exit.From)), func(id string) bool { return r.part(id).Kind != "window" })
+	cutsDays := func(id string) bool {
+		options := r.part(id).of.Implementation.Options
+		own, _ := options["zone"].(string)
+		return own != zone || !periodOf(options).HasWholeDays()
+	}
+	return len(windows) > 0 && !slices.ContainsFunc(windows, cutsDays)
 }
 
 // zoneOfWindows returns the zone that all windows of the version have; "": they have none, or several.

@@ -109,6 +109,8 @@ func (v *verification) shareDoubtOfBeginning() {
 			cause += fmt.Sprintf(" (restore the former state or that input; %s takes the totals of the history for right)", consent.Totals.Flag())
 		}
 		switch {
+		case !o.Differs() && o.afterFirst != "":
+			o.Skipped = cmp.Or(o.Skipped, fmt.Sprintf("what earlier input has added to its first rows: %s. --since %s leaves them out%s", cause, o.afterFirst, v.wholeAdvice(o)))
 		case !o.Differs():
 			o.Skipped = cmp.Or(o.Skipped, "what earlier input has added to it: "+cause+v.wholeAdvice(o))
 		case o.afterFirst == "":

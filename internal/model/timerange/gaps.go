@@ -21,7 +21,19 @@ func (c Column) firstSafe(goneUntil int64) int64 {
 	if isOfWindow := !c.IsDate && (c.IsEnd || c.Field == "window_start"); isOfWindow {
 		return goneUntil + 1
 	}
-	return goneUntil + 1 + MostEast.Milliseconds()
+	east := MostEast
+	if zone, err := time.LoadLocation(c.Zone); c.IsZoneSure && err == nil {
+		_, seconds := time.UnixMilli(goneUntil).In(zone).Zone()
+		east = max(time.Duration(seconds)*time.Second, 0)
+	}
+	return goneUntil + 1 + east.Milliseconds()
+}
+
+// IsWholeAfterWrite is IsWholeAfter for the time at which a file was written. Its rows may have the local times of any zone.
+func (r *Range) IsWholeAfterWrite(written int64) bool {
+	column := r.Column
+	column.IsZoneSure = false
+	return r.Begun >= column.firstSafe(written)
 }
 
 // IsWholeAfter reports whether no row of the range can have input up to a time.

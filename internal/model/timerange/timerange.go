@@ -34,6 +34,8 @@ type Column struct {
 	// Zone is that of the windows; "": UTC. HasOffset says that the target gets its times in that zone.
 	Zone      string `json:"zone,omitempty"`
 	HasOffset bool   `json:"offset,omitempty"`
+	// IsZoneSure says that its dates and periods begin in Zone. Otherwise the user's code or query may have converted the time to another one.
+	IsZoneSure bool `json:"-"`
 	// Period is what a row covers. Only Since needs it.
 	Period Period `json:"-"`
 	// Short is what a row covers if Period is zero; zero: a moment, or the day of a date.
@@ -66,6 +68,12 @@ func (p Period) Longer(other Period) Period {
 
 // Day is the period of a date. Its length is that without a change of the clocks.
 var Day = Period{Calendar: "day", Length: 24 * time.Hour}
+
+// HasWholeDays reports whether the periods are known to begin and end at midnight.
+func (p Period) HasWholeDays() bool {
+	isMultiple := p.Length > 0 && p.Length%Day.Length == 0 && p.Step%Day.Length == 0
+	return p.Offset == 0 && (p.Calendar != "" || isMultiple)
+}
 
 // LongerShort returns the period that covers more, of those that cover a day or less.
 func (p Period) LongerShort(other Period) Period {

@@ -51,6 +51,8 @@ type Traits struct {
 	Period timerange.Period
 	// Short is the same among those of a day or less.
 	Short timerange.Period
+	// UTCTimes is planner.Plan.UTCTimes.
+	UTCTimes []string
 	// Volatile has a clause for each reason why the same input can give another result at another time.
 	Volatile []consent.Doubt
 }
@@ -115,7 +117,7 @@ func traitsOf(statements []string, number int) (t Traits) {
 	if t.Updating && p.Key != nil {
 		t.Key = append([]string{}, keyNames(p)...)
 	}
-	t.Inputs = inputTraits(stage)
+	t.Inputs, t.UTCTimes = inputTraits(stage), p.UTCTimes()
 	for used := range p.Used {
 		if view, isView := used.(*syntax.View); isView {
 			t.Views = append(t.Views, strings.ToLower(view.Name.Text))

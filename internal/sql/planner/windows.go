@@ -171,3 +171,31 @@ func needsWatermark(time *term, r *relation, what string) {
 	syntax.Fail(time.at, "%s needs a time with a watermark, and %s is none: declare WATERMARK FOR in CREATE TABLE, and pass that column on unchanged. "+
 		"Joins without bounds on time lose it", what, time.text)
 }
+
+// UTCTimes returns the columns of the result that have the event time, or the beginning of its window, day or other period in UTC.
+func (p *Plan) UTCTimes() (names []string) {
+	var starts []*column
+	for _, stage := range p.Stages {
+		walk(stage.Root, 0, func(n *operator.Node, _ int) {
+			if windows := operator.WindowsBefore(n); windows != nil && windows.Timed && operator.BeforeSteps(n) == n {
+				starts = append(starts, windowColumns(n)[0])
+			}
+		})
+	}
+	for i, c := range p.result {
+		if isUTCTime(&term{column: c}, starts) {
+			names = append(names, p.Columns[i].Name)
+		}
+	}
+	return names
+}
+
+// isUTCTime reports whether a term is the event time or one of some starts of windows, after casts and truncations that take no zone.
+func isUTCTime(t *term, starts []*column) bool {
+	if c := t.column; c != nil {
+		isEventTime := c.watermarked && c.table != nil
+		return isEventTime || slices.Contains(starts, c) || c.definition != nil && isUTCTime(c.definition, starts)
+	}
+	truncates := t.op == "DATE_TRUNC" && len(t.args) == 2 || (isCast(t) || t.op == "DATE") && len(t.args) == 1
+	return truncates && isUTCTime(t.args[len(t.args)-1], starts)
+}
