@@ -431,12 +431,15 @@ func (b *bolt) text(t time.Time) string {
 }
 
 // Tick emits the early results of the windows that have changed since the last tick. It implements gstorm.Ticker.
-func (b *bolt) Tick(_ context.Context, out *gstorm.Collector) error { return b.EmitEarly(out) }
-
-// EmitEarly is Tick. The host also calls it at the end of a run that has caught up.
-func (b *bolt) EmitEarly(out *gstorm.Collector) (err error) {
+func (b *bolt) Tick(_ context.Context, out *gstorm.Collector) (err error) {
 	defer spill.Recover(&err)
 	return b.emitEarly(true, out)
+}
+
+// EmitEarly emits the results of open windows that are due at the end of a run that has caught up. The host calls it then.
+func (b *bolt) EmitEarly(out *gstorm.Collector) (err error) {
+	defer spill.Recover(&err)
+	return errors.Join(b.emitEarly(true, out), b.refreshWritten(out))
 }
 
 // Keys returns how many groups the open windows have.

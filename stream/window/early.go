@@ -54,14 +54,20 @@ func (b *bolt) emitEarly(tick bool, out *gstorm.Collector) error {
 	if !e.on || e.every > 0 && !tick && !e.restored {
 		return nil
 	}
-	emit := func(updates []update) error {
-		return b.emitAll(false, out, func(emit func(*Closed)) { b.windows.preview(updates, emit) })
-	}
 	restored := e.restored
-	if e.restored = false; b.spilled.used() {
-		return b.emitEarlySpilled(restored, emit)
+	e.restored = false
+	return b.previewUpdates(restored, func(updates []update) error {
+		return b.emitAll(false, out, func(emit func(*Closed)) { b.windows.preview(updates, emit) })
+	})
+}
+
+// previewUpdates calls emit with the updates that wait, and forgets them. With ofAll set, they cover all open windows.
+func (b *bolt) previewUpdates(ofAll bool, emit func(updates []update) error) error {
+	e := &b.early
+	if b.spilled.used() {
+		return b.emitEarlySpilled(ofAll, emit)
 	}
-	if restored {
+	if ofAll {
 		b.windows.eachOpen(e.add)
 	}
 	if len(e.updates) == 0 {

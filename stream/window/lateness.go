@@ -76,7 +76,7 @@ func (s *Sliding) enter(from int64) {
 	switch {
 	case s.policy == nil:
 	case s.lastEnd(from) > s.closed:
-		if s.policy.Filtered && s.scale.Moment(s.firstEnd(from)-s.length) < s.flushedTo {
+		if mayStay := s.policy.Filtered || !s.repeats; mayStay && s.scale.Moment(s.firstEnd(from)-s.length) < s.flushedTo {
 			s.policy.Reopened()
 		}
 		s.policy.Emitted = min(s.policy.Emitted, s.recent.start)
@@ -121,6 +121,9 @@ func (s *Sliding) expire() {
 		return
 	}
 	s.recent = nil
+	if s.target == math.MaxInt64 && len(s.panes) > 0 {
+		s.policy.NoteWritten(s.scale.Moment(s.lastEnd(s.panes[len(s.panes)-1].from)))
+	}
 	switch {
 	case timescale.IsTime(s.closed) && (s.policy.Corrects() || timescale.IsTime(s.target)):
 		s.policy.Follow(s.scale.Moment(s.closed))
@@ -269,14 +272,41 @@ func (b *bolt) SetLateness(p *late.Policy) {
 	p.Explain(&b.late, late.Option)
 }
 
-// correct emits the closed windows again to which a value of a key was just added.
+// lastCorrected returns up to which end the last value has its windows emitted at once.
+func (s *Sliding) lastCorrected() int64 {
+	if written := s.policy.Refreshes(); s.recent.start < written && !s.policy.CatchesUp && !s.repeats {
+		return max(s.lastClosed(), s.scale.Unit(written))
+	}
+	return s.lastClosed()
+}
+
+// refreshWritten emits the open windows again that the end of an earlier input has emitted, if they have changed. It is for the end of a catch-up.
+func (b *bolt) refreshWritten(out *gstorm.Collector) error {
+	s, written := b.revised, b.policy.Refreshes()
+	if s == nil || s.repeats || !b.policy.CatchesUp || b.policy.Emitted >= written {
+		return nil
+	}
+	unchanged := b.policy.Emitted
+	b.policy.Emitted, s.recent = written, nil
+	return b.previewUpdates(true, func(updates []update) error {
+		return b.emitAll(true, out, func(emit func(*Closed)) {
+			s.preview(updates, func(c *Closed) {
+				if unchanged < c.End && c.End <= written {
+					emit(c)
+				}
+			})
+		})
+	})
+}
+
+// correct emits the windows again to which a value of a key was just added, if they were emitted before.
 func (b *bolt) correct(key string, out *gstorm.Collector) error {
 	s := b.revised
-	if s == nil || !s.policy.Corrects() || s.recent.from >= s.lastClosed() {
+	if s == nil || !s.policy.Corrects() || s.recent.from >= s.lastCorrected() {
 		return nil
 	}
 	pane := s.recent.from
-	first, last := s.firstEnd(pane), min(s.lastEnd(pane), s.lastClosed())
+	first, last := s.firstEnd(pane), min(s.lastEnd(pane), s.lastCorrected())
 	if first > last {
 		return nil
 	}

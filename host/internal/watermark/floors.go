@@ -49,6 +49,10 @@ func (k *Keeper) AddPolicy(t *report.Reporter, checkpoints bool) *late.Policy {
 	p.Limit, _, _ = config.Int(gstorm.TimeLatenessWindows) // Validate has checked both
 	mayNotEnd := func(task int) bool { return !k.plan.Component(k.plan.Tasks[task-1].Component).EndsWithFiles() }
 	p.IsBatch = k.catchesUp || !slices.ContainsFunc(k.plan.SpoutsBefore(t.Component.Visible().ID), mayNotEnd)
+	p.CatchesUp, p.Flushes = k.catchesUp, p.IsBatch && !k.catchesUp
+	if r := k.plan.Rebuild; r != nil {
+		p.Written, p.Flushes = r.Written[t.Component.ID], p.Flushes && !r.Compares
+	}
 	p.Guards = checkpoints && t.Component.IsGuarded()
 	p.Declared, p.Filtered = revision == rowkind.Always, revision == rowkind.Filtered
 	takesLateRows := p.Declared || revision == rowkind.WhenLate || t.Component.PrecedesRevisions()
@@ -98,7 +102,7 @@ func (f *taskFloor) merge(stored *storedFloor, isOwn bool) {
 		merged.Emitted = min(stored.Emitted, f.Emitted)
 	}
 	merged.At, merged.Flushed = max(f.At, stored.At), max(f.Flushed, stored.Flushed)
-	merged.Missed = max(f.Missed, stored.Missed)
+	merged.Missed, merged.Written = max(f.Missed, stored.Missed), max(f.Written, stored.Written)
 	f.Floor, f.Restored = merged, true
 }
 

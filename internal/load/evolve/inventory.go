@@ -34,13 +34,14 @@ type holdings struct {
 	timers   map[string]int   // how many there are of each name
 	senders  []sender         // of the tuples that a checkpoint has carried or a timer defers
 
-	cut       map[string]json.RawMessage // the offsets of a spout
-	watermark *int64                     // of a bolt; nil: it has none
-	ended     bool                       // see plan.EndOfInputKey
-	hasFloor  bool                       // see plan.FloorKey
-	missed    *int64                     // late.Floor.Missed; nil: its windows lack no rows
-	behind    bool                       // see plan.BehindKey
-	written   []timerange.FirstWritten   // by the tasks of a sink
+	cut        map[string]json.RawMessage // the offsets of a spout
+	watermark  *int64                     // of a bolt; nil: it has none
+	ended      bool                       // see plan.EndOfInputKey
+	hasFloor   bool                       // see plan.FloorKey
+	missed     *int64                     // late.Floor.Missed; nil: its windows lack no rows
+	writtenEnd int64                      // late.Floor.Written
+	behind     bool                       // see plan.BehindKey
+	written    []timerange.FirstWritten   // by the tasks of a sink
 }
 
 type size struct{ values, bytes uint64 }

@@ -273,7 +273,7 @@ func (r *rebuilding) onlyLoadsTables(id string) bool {
 
 // begin plans the rebuild of the branch.
 func (r *rebuilding) begin() {
-	r.spec = &plan.Rebuild{Branch: r.members(), Replays: map[string]plan.Replay{}, Watermarks: map[string]int64{}, Digests: map[string]string{}}
+	r.spec = &plan.Rebuild{Branch: r.members(), Replays: map[string]plan.Replay{}, Watermarks: map[string]int64{}, Written: map[string]int64{}, Digests: map[string]string{}}
 	for _, e := range r.requests {
 		r.spec.Names = append(r.spec.Names, e.from.component)
 		if e.verb == RebuildAnyway {

@@ -297,6 +297,9 @@ func (r *rebuilding) addWatermark(id string) {
 		r.spec.Watermarks[id] = plan.EndOfInput
 	case h.watermark != nil:
 		r.spec.Watermarks[id] = *h.watermark
+		if h.writtenEnd > *h.watermark && r.branch[id] {
+			r.spec.Written[id] = h.writtenEnd
+		}
 		if !flushes && r.rereadsFiles(id) { // the input that is replaced may have had a time far in the future
 			r.spec.Rereading = append(r.spec.Rereading, id)
 		}

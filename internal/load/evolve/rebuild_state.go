@@ -38,10 +38,17 @@ func (h *holdings) noteForRebuild(c *state.Change) {
 		_, err := fmt.Sscanf(c.Key, plan.BehindKey, new(int))
 		h.behind = h.behind || err == nil
 		h.hasFloor = h.hasFloor || isFloor(c)
-		if floor := late.NewFloor(); isFloor(c) && json.Unmarshal(c.Value, &floor) == nil && floor.Missed != late.Never { // the host reports a damaged one
-			h.missed = &floor.Missed
+		if floor := late.NewFloor(); isFloor(c) && json.Unmarshal(c.Value, &floor) == nil { // the host reports a damaged one
+			h.noteFloor(floor)
 		}
 	}
+}
+
+func (h *holdings) noteFloor(floor late.Floor) {
+	if floor.Missed != late.Never {
+		h.missed = &floor.Missed
+	}
+	h.writtenEnd = max(h.writtenEnd, floor.Written)
 }
 
 // firstWritten returns the earliest value of a field that a sink has written; "": it is not known.

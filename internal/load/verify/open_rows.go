@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/gstorm/gstorm/internal/model/plan"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 )
 
 // This file is about the windows that were open at the checkpoint. Their state is not compared.
@@ -50,11 +51,19 @@ func (v *verification) causesOfStaleWindows(output *Output) (causes []string) {
 	return causes
 }
 
-// ignoreOpenRows leaves out the rows of windows that were open at the checkpoint. A running job has usually closed and written them since.
-func (v *verification) ignoreOpenRows() {
+// noteOpenRows keeps a table from being called equal if it has rows of open windows that the computation does not give.
+// A running job has usually closed and written those windows since the checkpoint, so its rows do not count.
+func (v *verification) noteOpenRows() {
 	for _, output := range v.report.Outputs {
 		for i := range output.Tables {
-			output.Tables[i].Open = 0
+			table := &output.Tables[i]
+			if v.report.IsRunning {
+				table.Open = 0
+			}
+			if table.Open > 0 {
+				output.Skipped = cmp.Or(output.Skipped, stats.Quantity(int(table.Open), "row")+" of windows that are still open. If the end of an earlier run has written them, "+
+					"they lack later input until these windows close, or until a run without --catch-up writes them again")
+			}
 		}
 	}
 }

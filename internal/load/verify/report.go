@@ -152,11 +152,6 @@ func (o *Output) describe(t rowdiff.Table) (lines []string) {
 		head += fmt.Sprintf("; not counting %d that the job has written meanwhile, which could not be compared", t.Changed)
 	}
 	lines = []string{head}
-	if t.Open > 0 {
-		lines = append(lines, fmt.Sprintf("  note: the end of an earlier run has written %s of windows that are still open. They are not compared, and lack later input "+
-			"until these close or a run without --catch-up writes them again. A rebuild with --catch-up removes them until then",
-			stats.Quantity(int(t.Open), "row")))
-	}
 	for _, e := range t.Examples {
 		line := fmt.Sprintf("  %-9s  %s", e.Kind, describeValues(e.Key))
 		switch {

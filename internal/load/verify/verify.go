@@ -119,9 +119,8 @@ func (v *verification) ofDirectory(ctx context.Context, dir string) (err error) 
 			v.shareDoubtOfBeginning()
 			v.doubtWithoutSiblings()
 			v.repairUncompared()
-			if v.report.IsRunning = disk.IsInUse(dir); v.report.IsRunning {
-				v.ignoreOpenRows()
-			}
+			v.report.IsRunning = disk.IsInUse(dir)
+			v.noteOpenRows()
 			v.planRepair()
 		}
 		return err

@@ -35,6 +35,8 @@ type Floor struct {
 	Missed int64 `json:"missed"`
 	// Emitted is up to which end the open windows are unchanged since the end of the input has emitted them, for bolts that do not mark them.
 	Emitted int64 `json:"emitted"`
+	// Written is the latest end of an open window that the end of an input has emitted; 0: there is none.
+	Written int64 `json:"written,omitempty"`
 
 	// Reached is the time that most rows have reached. Candidate is that of the current sample's first row, which Ahead of its Rows have.
 	Reached   int64 `json:"reached"`
@@ -67,6 +69,8 @@ type Policy struct {
 	Restored, Unemitted bool
 	// IsBatch says that the run ends with the input that it finds, whose order says nothing about time. The floor then waits for that end.
 	IsBatch bool
+	// CatchesUp says that the run has --catch-up. Flushes says that it emits the open windows when its input ends.
+	CatchesUp, Flushes bool
 	// Paused keeps the floor from following the time, so that a rebuild takes rows of any age. Any goroutine may set it.
 	Paused atomic.Bool
 	// Moves reports whether a time is not too far ahead of the clock to raise the floor. Rows from a join have no watermark that tells. It may be nil.
@@ -94,6 +98,18 @@ func (p *Policy) Keeps() bool { return p != nil && p.Revises }
 
 // Corrects reports whether only the floor decides which rows are late; false for nil.
 func (p *Policy) Corrects() bool { return p.Keeps() && p.Allowed > 0 }
+
+// Refreshes returns up to which end the run emits the open windows that change, so that the results of an earlier run's end do not
+// become stale. It is Never if there are none, and for nil.
+func (p *Policy) Refreshes() int64 {
+	if !p.Corrects() || p.Flushes || p.Written == 0 {
+		return Never
+	}
+	return p.Written
+}
+
+// NoteWritten is called when the end of the input emits the window with an end.
+func (p *Policy) NoteWritten(end int64) { p.Written = max(p.Written, end) }
 
 // Note records a row by its event time and its watermark, which is math.MinInt64 if it has none.
 func (p *Policy) Note(at, watermark int64) {
@@ -175,6 +191,8 @@ const (
 	SplitJoin   Split = "this run has rows within the join's interval of an earlier run, at whose end the join has deleted its rows, so matches can be missing" + orLateness
 	SplitOrder  Split = "this run has older rows than an earlier run, whose end has released its rows, so results in the order of event time can be wrong" + orNoWatermark
 	SplitLead   Split = "the end of an earlier run's input has given the last row of each partition no lead, and this run has further rows" + orNoWatermark
+	splitStale  Split = "this run has rows for a window that the end of an earlier run's input has emitted, and its row in the table lacks them until the window closes: " +
+		"a run that reaches the end of its input without --catch-up writes it again"
 	splitFilter Split = "this run has rows for a window that the end of an earlier run's input has emitted, and its row stays in the table if the new result fails the filter" + orLateness
 )
 
@@ -210,6 +228,8 @@ func (p *Policy) WarnOfClosedWindows() {
 func (p *Policy) Reopened() {
 	if p.Filtered {
 		p.WarnOfSplit(splitFilter)
+	} else if !p.Corrects() && !p.Flushes {
+		p.WarnOfSplit(splitStale)
 	}
 }
 

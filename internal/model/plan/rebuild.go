@@ -28,6 +28,8 @@ type Rebuild struct {
 	Taps []Edge `json:"taps,omitempty"`
 	// Watermarks has for bolts of Branch and Copies how far the former version had emitted, in ms since 1970, or EndOfInput.
 	Watermarks map[string]int64 `json:"watermarks,omitempty"`
+	// Written has for bolts of Branch the late.Floor.Written of the former version, so that the rows of those open windows stay in their tables.
+	Written map[string]int64 `json:"written,omitempty"`
 	// Rereading has the bolts of Watermarks whose spouts are reset. Their watermarks follow the input, and the former ones are only upper limits.
 	Rereading []string `json:"rereading,omitempty"`
 	// Postponed has the files that each spout leaves out until the sinks are corrected. The former version had not read these files.

@@ -31,6 +31,13 @@ func (l lateness) WarnOfSplitWindow()      { l.WarnOfSplit(late.SplitWindow) }
 func (l lateness) WarnOfSplitJoin()        { l.WarnOfSplit(late.SplitJoin) }
 func (l lateness) WarnOfSplitOrder()       { l.WarnOfSplit(late.SplitOrder) }
 
+func (l lateness) NoteWritten(end int64) { l.Policy.NoteWritten(-millis(-end)) }
+
+func (l lateness) Refreshes() (end int64, ok bool) {
+	written := l.Policy.Refreshes()
+	return written * value.Millisecond, written != late.Never
+}
+
 func (l lateness) WarnOfSplitLead() {
 	if l.Flushed != late.Never {
 		l.WarnOfSplit(late.SplitLead)

@@ -113,12 +113,18 @@ type Clock struct {
 	Processing bool
 	// Delay is how far the times of its input can be behind the watermark, as they are after an interval join.
 	Delay int64
+
+	refreshes bool  // the windows that end up to written are due before the watermark reaches them
+	written   int64 // see Lateness.Refreshes
 }
 
-// Reached returns the watermark or the processing time, less the delay.
+// Reached returns up to which time results are due: the watermark or the processing time, less the delay.
 func (k Clock) Reached(c *Context) int64 {
 	if k.Processing && c.Watermark < End {
 		return c.Now - k.Delay
+	}
+	if k.refreshes {
+		return max(c.Watermark-k.Delay, k.written)
 	}
 	return c.Watermark - k.Delay
 }
@@ -499,6 +505,9 @@ func (f *Flow) Due() (watermark int64, waits bool) {
 		if t, k, after := n.dueTable(); t != nil {
 			key, row := t.First("")
 			waits = waits || row != nil
+			if row != nil && k.refreshes && value.IntAt(key) <= k.written {
+				return Beginning, true
+			}
 			if row != nil && !k.Processing {
 				watermark = min(watermark, value.IntAt(key)+k.Delay+after)
 			}

@@ -15,6 +15,8 @@ type Lateness interface {
 	Guards() bool
 	Refusal() string
 	Floor() int64
+	Refreshes() (end int64, ok bool)
+	NoteWritten(end int64)
 	Limit() int
 	Evict(end int64)
 	Splits(start int64) bool
@@ -72,6 +74,11 @@ func (f *Flow) prepareRevisions() {
 // SetLateness is called before the first row. Without it, no closed group is kept.
 func (f *Flow) SetLateness(l Lateness) {
 	f.context.lateness, f.context.keeps, f.context.corrects = l, l.Keeps(), l.Corrects()
+	for _, n := range f.nodes {
+		if g, is := n.Operator.(*Group); is && g.Revisable && WindowsBefore(n.Inputs[0]) != nil {
+			g.Clock.written, g.Clock.refreshes = l.Refreshes()
+		}
+	}
 }
 
 // SetReadsLate says that the job reads the query's late rows, so that a deduplication leaves them out.
@@ -159,6 +166,9 @@ func (g *Group) latestClosed() int64 {
 func (g *Group) retain(c *Context, end int64, rest string, e value.Row) bool {
 	if !c.keeps || !g.Revisable || !c.corrects && c.Watermark < End {
 		return false
+	}
+	if c.Watermark >= End {
+		c.lateness.NoteWritten(end)
 	}
 	if g.closed.HasAtLeast(2 * c.lateness.Limit()) { // Expire only follows a whole Advance
 		c.lateness.Evict(end + g.Clock.Delay)
