@@ -22,8 +22,9 @@ type buffer struct {
 	first, next int64  // the numbers of the oldest chunk and of tail
 	tail        []byte // not in chunks yet
 
-	due    atomic.Bool  // the branch may get its tuples
-	tuples atomic.Int64 // that are stored
+	due     atomic.Bool  // the branch may get its tuples
+	tuples  atomic.Int64 // that are stored
+	hasSent atomic.Bool  // this run has released some of them
 }
 
 func newBuffer(entry plan.Entry) *buffer {
@@ -71,6 +72,7 @@ func (b *buffer) release() (bool, error) {
 		if b.entry.Untimed { // the history has got later times than these tuples had
 			at = time.Now().UnixMilli()
 		}
+		b.hasSent.Store(true)
 		n, err := b.send(records, at)
 		if err != nil {
 			return false, err

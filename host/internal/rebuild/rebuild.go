@@ -70,7 +70,7 @@ func New(env *task.Env, letters *deadletters.List, compare Compare) *Rebuild {
 			streams = append(streams, c.TaskIDs...)
 		}
 	}
-	env.Watermarks.Replay(watermark.Replay{Readers: streams, Watermark: r.watermark, HasTables: r.tablesAreReplayed})
+	env.Watermarks.Replay(watermark.Replay{Readers: streams, Watermark: r.watermark, HasTables: r.tablesAreReplayed, HasReleased: r.hasReleased})
 	return r
 }
 
@@ -205,6 +205,14 @@ func (r *Rebuild) catchUp(ctx context.Context) bool {
 		released = released && b.released()
 	}
 	return released
+}
+
+// hasReleased implements watermark.Replay.HasReleased.
+func (r *Rebuild) hasReleased(bolt string) bool {
+	isBolt := func(c *plan.Component) bool { return c.ID == bolt }
+	return slices.ContainsFunc(r.buffers, func(b *buffer) bool {
+		return b.hasSent.Load() && !b.entry.Table && (b.entry.To == bolt || r.env.Plan.LeadsTo(b.entry.To, isBolt))
+	})
 }
 
 // resume ends the run with ErrResume, once a checkpoint has the phase.

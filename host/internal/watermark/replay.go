@@ -18,6 +18,8 @@ type Replay struct {
 	Watermark func(bolt *plan.Component) (_ int64, ok bool)
 	// HasTables reports whether the history of the lookup tables is handled.
 	HasTables func() bool
+	// HasReleased reports whether this run has given a bolt events that were buffered since the cut.
+	HasReleased func(bolt string) bool
 }
 
 // Replay is called before tasks are added, if the plan has a rebuild.
@@ -73,8 +75,11 @@ func (k *Keeper) noteEnd(b *boltClock, now int64, add func(state.Change)) {
 	add(change)
 }
 
-// mayHaveNewEvents reports whether a spout before a bolt has emitted more than versions in this run, or is in another worker.
+// mayHaveNewEvents reports whether a buffer or spout before a bolt has emitted more than versions in this run, or is in another worker.
 func (k *Keeper) mayHaveNewEvents(b *boltClock) bool {
+	if k.replay != nil && k.replay.HasReleased(b.task.Component.ID) {
+		return true
+	}
 	return slices.ContainsFunc(k.plan.SpoutsBefore(b.task.Component.ID), func(task int) bool {
 		i := slices.IndexFunc(k.spouts, func(l *Spout) bool { return l.task.ID == task })
 		return i < 0 || !k.spouts[i].hasVersions && k.spouts[i].spout.Emitted() > 0
