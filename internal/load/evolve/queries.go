@@ -36,7 +36,11 @@ type query struct {
 
 // isEditedTo reports whether the user has changed what a query computes. Both may be nil.
 func (q *query) isEditedTo(next *query) bool {
-	return q != nil && next != nil && !slices.Equal(q.Statements, next.Statements) && string(encode(q.Plan)) != string(encode(next.Plan))
+	if q == nil || next == nil {
+		return false
+	}
+	hasOtherText := !slices.Equal(q.Statements, next.Statements)
+	return hasOtherText && string(encode(q.Plan)) != string(encode(next.Plan))
 }
 
 // tablesOf returns Tables for the scans of the query's version or its former one, whose joins can have another order. q may be nil.

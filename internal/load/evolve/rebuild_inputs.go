@@ -107,10 +107,12 @@ func (r *rebuilding) isCaptured(id string) bool {
 // addEntries adds the edges into a bolt of the branch whose live tuples have to wait.
 func (r *rebuilding) addEntries(id string) {
 	for _, e := range r.version.EdgesInto(id) {
-		if _, inside := r.branch[e.From]; inside || !r.hasPast(e.From) && (r.branch[id] || r.isTable(e)) {
+		_, isInside := r.branch[e.From]
+		needsHistory := r.branch[id] || r.isTable(e)
+		if isInside || needsHistory && !r.hasPast(e.From) {
 			continue
 		}
-		entry := plan.Entry{Edge: e, Replayed: r.branch[id] || r.isTable(e) || slices.Contains(r.compared, id), Untimed: !r.hasEventTime(e.From)}
+		entry := plan.Entry{Edge: e, Replayed: needsHistory || slices.Contains(r.compared, id), Untimed: !r.hasEventTime(e.From)}
 		entry.Versions = entry.Replayed && r.takesNewVersions(e)
 		entry.Table = entry.Versions || entry.Replayed && r.upserts(e) && !r.needsCut(e)
 		r.spec.Entries = append(r.spec.Entries, entry)

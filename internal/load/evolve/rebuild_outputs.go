@@ -223,8 +223,10 @@ func (r *rebuilding) markMixedOutputs() {
 		if n == nil || n.of == nil || n.Kind != sinkKind && n.Kind != viewKind {
 			continue
 		}
-		isRewritten := r.spec != nil && slices.ContainsFunc(r.spec.Exits, func(e plan.Exit) bool { return e.To == n.ID && e.Upserts && e.Range == nil })
-		n.Mixed = !isRewritten && (o.Mixed || overlap(r.upstream(n.ID), edited))
+		writesAllRows := func(e plan.Exit) bool { return e.To == n.ID && e.Upserts && e.Range == nil }
+		isRewritten := r.spec != nil && slices.ContainsFunc(r.spec.Exits, writesAllRows)
+		followsEdit := overlap(r.upstream(n.ID), edited)
+		n.Mixed = !isRewritten && (o.Mixed || followsEdit)
 	}
 }
 
