@@ -84,7 +84,9 @@ func (p *periods) add(key string, at, watermark int64, wait bool, values func() 
 		k = &i.Value
 	}
 	isLate := at < due // it passes with its own watermark, so that it is also late downstream
-	repeatsLast := isLate && p.drops(k.arrived, at, due) || !isLate && p.drops(k.last, at, due)
+	// A tuple before it in the source may be a whole period later, and may become the last pass before its turn.
+	awaitsTurn := wait && due > p.reached && at+p.within <= due+p.lag
+	repeatsLast := isLate && p.drops(k.arrived, at, due) || !isLate && !awaitsTurn && p.drops(k.last, at, due)
 	if repeatsLast || p.repeatsEarlier(k, at) {
 		return nil, false, nil
 	}

@@ -78,7 +78,7 @@ func (j *job) survivesEnds() bool {
 // TestSeveralRunsEqualOne: runs that catch up give a sink that appends the results of a single run, for every operator.
 // For inner joins and once, so do runs to the end of their input.
 func TestSeveralRunsEqualOne(t *testing.T) {
-	for seed := range seed.Range(cases.Of(*jobs)) {
+	for seed := range seed.Range(cases.Of(*jobs), 437) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			folder := t.TempDir()
