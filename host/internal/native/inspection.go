@@ -39,7 +39,9 @@ func (b *nativeBolt) inspect() {
 		return
 	}
 	left := in.next - b.Env.Clock()
-	if left <= 0 {
+	rebuild := b.Env.Plan.Rebuild
+	mayBeLast := rebuild != nil && rebuild.Compares && b.Queue.Len() == 0 // a comparison ends without closing its bolts, and reports their figures
+	if left <= 0 || mayBeLast {
 		b.publishOperators()
 	} else if !in.armed {
 		in.armed = true

@@ -467,6 +467,7 @@ func (p *Plan) limitDeletes(exit *plan.Exit, r result, missing gaps) {
 		exit.Prunes, exit.View = false, exit.View && p.rebuild.Compares
 	default:
 		exit.Range = cmp.Or(exit.Range, &timerange.Range{Column: *r.time, From: timerange.Beginning})
-		exit.Range.HasGaps, exit.Range.GoneUntil = true, missing.until
+		isAfterGaps := p.since != "" && isWhole(exit.Range, missing) && exit.Range.Begun > missing.holeWritten
+		exit.Range.HasGaps, exit.Range.GoneUntil = !isAfterGaps, missing.until
 	}
 }

@@ -243,14 +243,18 @@ func (r *rebuilding) doubtFormerRules(output string, hasTime bool) {
 	r.doubt(consent.Rules, "%s has rows from before an edit of the job, and the rebuild computes them by the present rules. %s", plan.ShortName(output), advice)
 }
 
-// warnOfLastSince says that a rebuild includes rows which the last rebuild of an output has left alone.
+// warnOfLastSince says that a rebuild includes rows which the last rebuild of an output has left alone. If that has kept them from an edit,
+// a rebuild without a range needs consent.
 func (r *rebuilding) warnOfLastSince(output string) {
 	former := r.former(output)
 	if former == nil || former.Since == "" {
 		return
 	}
-	if r.since == "" || IsEarlier(r.since, former.Since) {
-		r.Warnings = append(r.Warnings, plan.ShortName(output)+": "+fmt.Sprintf(RewritesKeptRows, former.Since))
+	text := plan.ShortName(output) + ": " + fmt.Sprintf(RewritesKeptRows, former.Since)
+	if keptFormerRules := former.Mixed && r.compared == nil; keptFormerRules && r.since == "" {
+		r.doubt(consent.Rules, "%s", text)
+	} else if r.since == "" || IsEarlier(r.since, former.Since) {
+		r.Warnings = append(r.Warnings, text)
 	}
 }
 
@@ -267,6 +271,11 @@ func IsEarlier(since, other string) bool {
 // LastSince returns the --since of the last rebuild of an output, by its stored id; "": that had none.
 func (inv *Inventory) LastSince(id string) string {
 	return cmp.Or(find(cmp.Or(inv.description, &description{}).Parts, id), &part{}).Since
+}
+
+// HasFormerRules reports whether an output, by its stored id, has rows from before an edit of the job.
+func (inv *Inventory) HasFormerRules(id string) bool {
+	return cmp.Or(find(cmp.Or(inv.description, &description{}).Parts, id), &part{}).Mixed
 }
 
 // withFloors returns a version whose outputs have their floors.

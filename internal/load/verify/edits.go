@@ -53,6 +53,8 @@ func (v *verification) withSharedCause(differing []*Output) (others []*Output) {
 		case output.Tables == nil && output.lacksInput:
 			output.Notes = append(output.Notes, leftOut+v.nextRepair(output))
 		case !isEqual || !output.hasOpenWindows || output.hasNewFailures:
+		case v.wouldSkipDifferences(output, differing):
+			output.Notes = append(output.Notes, fmt.Sprintf("it has results of %s, but the repair leaves it out, because it needs a later --since. If %s, verify it again afterwards, with --only %s", cause.what, cause.change, output.Name))
 		case v.wouldLoseInput(output, differing), isProbablyRight && v.wouldGetFloor(output, differing):
 			output.Notes = append(output.Notes, leftOut+v.nextRepair(output))
 		default:
@@ -83,6 +85,15 @@ func (v *verification) joinedTables(output *Output) (spouts []string) {
 // wouldLoseInput reports whether the rebuild of some outputs would lack more input if it included another one.
 func (v *verification) wouldLoseInput(added *Output, rebuilt []*Output) bool {
 	return added.skipsAllRows || v.losses(append(slices.Clip(rebuilt), added)) > v.losses(rebuilt)
+}
+
+// wouldSkipDifferences reports whether the rebuild of some outputs would begin after a row that it has to correct if it included another one.
+func (v *verification) wouldSkipDifferences(added *Output, rebuilt []*Output) bool {
+	own, common := v.repairSince(rebuilt), v.repairSince(append(slices.Clip(rebuilt), added))
+	return slices.ContainsFunc(rebuilt, func(o *Output) bool {
+		first := v.spanOfDifferences(o).Lowest
+		return common != own && v.leavesOut(o, common, first)
+	})
 }
 
 // wouldGetFloor reports whether an output would no longer take some late rows if the rebuild of others included it.

@@ -51,6 +51,28 @@ func (v *verification) causesOfStaleWindows(output *Output) (causes []string) {
 	return causes
 }
 
+// noteWaitingRows counts for each table the rows that it lacks because they wait in a temporal join. operators are those of the computation, by bolt.
+func (v *verification) noteWaitingRows(operators map[string][]stats.Operator) {
+	waiting := map[*Output]int{}
+	for id, all := range operators {
+		for _, o := range all {
+			if o.Join == nil || o.Join.Waiting == 0 {
+				continue
+			}
+			bolt, _, _ := plan.ParseHiddenID(id)
+			for _, output := range v.comparedAfter(bolt) {
+				if v.plan.OpenRows(output.id) == nil { // otherwise they belong to windows that the table does not have yet
+					waiting[output] += int(o.Join.Waiting)
+				}
+			}
+		}
+	}
+	for output, rows := range waiting {
+		output.Notes = append(output.Notes, "it lacks the results of "+stats.Quantity(rows, "row")+" that a join holds until later input advances the watermark. "+
+			"A run that reaches the end of its input without --catch-up writes them")
+	}
+}
+
 // noteOpenRows keeps a table from being called equal if it has rows of open windows that the computation does not give.
 // A running job has usually closed and written those windows since the checkpoint, so its rows do not count.
 func (v *verification) noteOpenRows() {

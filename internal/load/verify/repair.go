@@ -72,6 +72,7 @@ func (v *verification) planRepair() {
 			v.includeMovedRows(output)
 			v.keepGonePart(output)
 			v.keepLastRange(output)
+			v.noteFormerRules(output)
 			if v.differsOnlyEarlier(output) && !needsNewWindows {
 				output.Notes = append(output.Notes, "no repair of these rows is offered, because all its differences are before "+output.reliableFrom)
 				output.isExcused = true
@@ -179,6 +180,36 @@ func (v *verification) keepLastRange(output *Output) {
 		output.Notes = append(output.Notes, fmt.Sprintf("its last rebuild had --since %s, so earlier rows may differ on purpose, and the repair leaves them alone. "+
 			"Verify with that flag to leave them out, or with --since %s for a repair that includes them, as after a fix or the restore of a backup", since, dayBefore(first)))
 	}
+}
+
+// noteFormerRules says that a repair without a range would apply an edit of the job to the rows from before it.
+func (v *verification) noteFormerRules(output *Output) {
+	if !v.inventory.HasFormerRules(v.plan.FormerID(output.id)) || v.repairSince([]*Output{output}) != "" || !output.Differs() {
+		return
+	}
+	advice := "let the rule depend on the time of a row"
+	if v.exitWithRange(output) != nil {
+		advice += ", or verify with --since and the first day of the new rule"
+	}
+	output.Notes = append(output.Notes, "the job was edited after it had written rows to this table, and the repair computes those by the present rules too. If they should stay as they are, "+advice)
+}
+
+// settleFirstExtraRows reports whether the repair deletes the extra rows that an output with gaps has where its history begins. Otherwise it notes that these stay.
+func (v *verification) settleFirstExtraRows(output *Output) (deletes bool) {
+	exit := v.exitWithRange(output)
+	if exit == nil || !output.hasGaps || len(output.Tables) != 1 || v.repairSince([]*Output{output}) == "" {
+		return false
+	}
+	if first := output.Tables[0].ExtraSpans[exit.Range.Field].Lowest; !evolve.IsEarlier(first, output.afterFirst) {
+		return false
+	}
+	if v.accepts(consent.Deletes) {
+		return true
+	}
+	if exit.Range.HasGaps {
+		output.Notes = append(output.Notes, fmt.Sprintf("the repair keeps its extra rows before %s, which may stem from input that is gone: if they are obsolete, verify with %s", output.afterFirst, consent.Deletes.Flag()))
+	}
+	return false
 }
 
 // dayBefore returns a date that begins before a time in each zone.
@@ -348,7 +379,11 @@ func (v *verification) rebuild(outputs []*Output) {
 			reasons = append(reasons, consent.Gaps)
 		}
 	}
-	if slices.ContainsFunc(outputs, v.deletesForeignRows) {
+	deletesMore := slices.ContainsFunc(outputs, v.deletesForeignRows)
+	for _, output := range outputs {
+		deletesMore = v.settleFirstExtraRows(output) || deletesMore
+	}
+	if deletesMore {
 		reasons = append(reasons, consent.Deletes)
 	}
 	if reasons != nil {

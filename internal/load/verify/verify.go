@@ -152,8 +152,10 @@ func (v *verification) recompute(ctx context.Context) error {
 	stop()
 	watching.Wait()
 	v.noteFailures(letters)
-	v.noteLateRows(worker.Snapshot().Components)
-	v.noteNewWindows(worker.Snapshot().Components)
+	end := worker.Snapshot()
+	v.noteLateRows(end.Components)
+	v.noteNewWindows(end.Components)
+	v.noteWaitingRows(end.Operators())
 	if closing := worker.Secrets.Close(); errors.Is(err, history.ErrCompared) {
 		return closing
 	}

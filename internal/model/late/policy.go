@@ -262,5 +262,5 @@ func (p *Policy) Explain(l *Tuples, option string) {
 		option = gstorm.TimeLateness
 	}
 	l.After, l.policy = "its allowed lateness had ended", p
-	l.Advice = fmt.Sprintf("--rebuild with --write adds such rows if the sink has a key, and a longer time in %s takes further ones", option)
+	l.Advice = fmt.Sprintf("--rebuild with --since and their day, or with --write, adds such rows if the sink has a key, and a longer time in %s takes further ones", option)
 }
