@@ -96,7 +96,8 @@ func (keySet) Text(expression string) string { return "CAST(" + expression + " A
 // From implements sinkcore.RowSet.
 func (s keySet) From(bound *past.Bound) (string, error) {
 	literal, err := s.of.column(bound.Field).literal(bound.Value)
-	return fmt.Sprintf("t.%s >= %s", quote(bound.Field), literal), err
+	column := "t." + quote(bound.Field)
+	return bound.WithNulls(column, column+" >= "+literal), err
 }
 
 // Query implements sinkcore.RowSet.

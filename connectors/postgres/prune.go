@@ -94,7 +94,8 @@ func (s keySet) From(bound *past.Bound) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("t.%s >= '%s'", quoteAll(bound.Field), strings.ReplaceAll(string(texts[0]), "'", "''")), nil
+	column := "t." + quoteAll(bound.Field)
+	return bound.WithNulls(column, fmt.Sprintf("%s >= '%s'", column, strings.ReplaceAll(string(texts[0]), "'", "''"))), nil
 }
 
 // prepareJoin keeps the server from a nested loop, which would be quadratic, because the set has no index. Old statistics could choose one.

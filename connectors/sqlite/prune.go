@@ -89,7 +89,8 @@ func (keySet) Text(expression string) string {
 
 // From implements sinkcore.RowSet. The texts of times can have any offset. A bound has no quotes.
 func (s keySet) From(bound *history.Bound) (string, error) {
-	return fmt.Sprintf("julianday(t.%s) >= julianday('%s')", s.Column(bound.Field), bound.Value), nil
+	column := "t." + s.Column(bound.Field)
+	return bound.WithNulls(column, fmt.Sprintf("julianday(%s) >= julianday('%s')", column, bound.Value)), nil
 }
 
 // Query implements sinkcore.RowSet.

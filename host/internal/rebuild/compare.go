@@ -23,6 +23,7 @@ func (g *gate) compare(ctx context.Context) {
 	result.HasEarlierRows = g.keepsEarlier()
 	if from := g.writesFrom(); from != timerange.Beginning {
 		result.From = g.exit.Range.Bound(from)
+		result.From.HasNulls = g.hasAllUntimed()
 		if begun := g.spacing.Begun(from); begun < from {
 			result.PeriodBegun = g.exit.Range.Bound(begun)
 		}

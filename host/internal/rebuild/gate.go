@@ -178,6 +178,9 @@ func (g *gate) prune(ctx context.Context) (deleted int64, err error) {
 			return 0, nil
 		}
 	}
+	if bound != nil {
+		bound.HasNulls = g.hasAllUntimed()
+	}
 	records := func(yield func([]byte) bool) {
 		goesOn := true
 		for _, s := range []*store{g.rows, g.earlier} {

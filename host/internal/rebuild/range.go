@@ -29,15 +29,26 @@ func (g *gate) noteTime(t *gstorm.Tuple) bool {
 	if at != timerange.Beginning && g.compared != nil {
 		g.spacing.Add(at)
 	}
-	return at >= g.exit.Range.From
+	return at >= g.exit.Range.From || g.isUntimed(at)
+}
+
+// hasTimeInKey reports whether the field of the range is a part of the exit's key. The exit has a range.
+func (g *gate) hasTimeInKey() bool { return slices.Contains(g.exit.Key, g.exit.Range.Field) }
+
+// isUntimed reports whether a result with some time has none yet, as an open order lacks that of its delivery. Each range has such rows.
+func (g *gate) isUntimed(at int64) bool { return at == timerange.Beginning && !g.hasTimeInKey() }
+
+// hasAllUntimed reports whether the history gives all such rows, so that the others of the target are obsolete.
+func (g *gate) hasAllUntimed() bool {
+	r := g.exit.Range
+	return !g.hasTimeInKey() && !r.HasGaps && r.GoneUntil == 0
 }
 
 // keepsEarlier reports whether results before the range matter. If the key lacks the time, the target may have such a row with a time of the
 // range, as before the fix of a time zone. That row differs, and is not obsolete.
 func (g *gate) keepsEarlier() bool {
-	r := g.exit.Range
 	hasRowsOfDatabase := g.exit.Upserts && !g.exit.View && (g.pruner != nil || g.compared != nil)
-	return r != nil && hasRowsOfDatabase && !slices.Contains(g.exit.Key, r.Field)
+	return g.exit.Range != nil && hasRowsOfDatabase && !g.hasTimeInKey()
 }
 
 // writesFrom returns the time of the first rows that the sink gets. It is final after the replay.
@@ -66,7 +77,11 @@ func (g *gate) isSkipped(record []byte) bool {
 	}
 	t, _, _, err := readRecord(slices.Clone(record))
 	t.Source = g.source
-	return err == nil && g.timeOf(&t) < g.writesFrom()
+	if err != nil {
+		return false
+	}
+	at := g.timeOf(&t)
+	return at < g.writesFrom() && !g.isUntimed(at)
 }
 
 // isKeyFrom reports whether the row of a view with some key is not before a time.

@@ -141,15 +141,20 @@ func (g gaps) end() int64 {
 	return g.until
 }
 
+// resultsOf returns the results that some spouts lead to.
+func (p *Plan) resultsOf(spouts []string) []result {
+	return slices.DeleteFunc(slices.Clone(p.results), func(r result) bool { return !overlap(r.spouts, spouts) })
+}
+
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
 func (p *Plan) guardAgainst(missing gaps) {
 	p.rebuild.Lossy, p.hasGaps = true, true
 	cause := strings.Join(missing.clauses, "; ")
-	isAfterGaps, canLimit := len(p.results) > 0, len(p.results) > 0
+	isAfterGaps, canLimit := len(p.lacking) > 0, len(p.lacking) > 0
 	precedesWrite := false // a range begins before the last file that is gone was written
 	mayBeWhole := false    // describeOverlap has named an earlier --since
 	var cutAt int64        // the time of --since, if it is inside of a period that may lack input
-	for _, r := range p.results {
+	for _, r := range p.lacking {
 		exit := p.rebuild.UpsertingExit(r.output)
 		isLimited := exit != nil && exit.Range != nil && p.since != "" && exit.Range.Begun > max(missing.until, missing.holeWritten) && !missing.hasEdits
 		if overlaps := exit != nil && exit.Range != nil && exit.Range.Begun < exit.Range.Asked; overlaps && !isWhole(exit.Range, missing) {
@@ -174,7 +179,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	}
 	advice := ""
 	doubtfulUntil := max(cutAt, missing.until, missing.written)
-	allHaveTimes := !slices.ContainsFunc(p.results, func(r result) bool { return r.time == nil || r.isTotal })
+	allHaveTimes := !slices.ContainsFunc(p.lacking, func(r result) bool { return r.time == nil || r.isTotal })
 	if isAfterGaps {
 		p.doubtOpenFirstRows(cause, missing)
 	}
@@ -207,9 +212,9 @@ func (p *Plan) guardAgainst(missing gaps) {
 		advice = ". --since " + p.safeSince + " leaves that row as it is"
 	case canLimit:
 		advice = ". --since TIME only computes the rows from a time after that part, and leaves the others as they are"
-	case p.since != "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time == nil }):
+	case p.since != "" && slices.ContainsFunc(p.lacking, func(r result) bool { return r.time == nil }):
 		advice = ". --since only applies to a table with a DATE or TIMESTAMP in its key, and not to days or months as text"
-	case p.since == "" && slices.ContainsFunc(p.results, func(r result) bool { return r.time != nil && !r.isTotal }):
+	case p.since == "" && slices.ContainsFunc(p.lacking, func(r result) bool { return r.time != nil && !r.isTotal }):
 		advice = ", also in the rows of past days or months, which it overwrites. --since with a time after that part leaves those rows as they are"
 	}
 	safe, _ := timerange.TimeOf(p.safeSince) // without one, it is 0
@@ -231,7 +236,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 // doubtOpenFirstRows asks for consent if the first rows of a range may lack input, and are still open. Skipping them would not protect them,
 // because the next input replaces them with what the new state has.
 func (p *Plan) doubtOpenFirstRows(cause string, missing gaps) {
-	for _, r := range p.results {
+	for _, r := range p.lacking {
 		exit := p.rebuild.UpsertingExit(r.output)
 		if p.rebuild.Compares || !r.hasState || !exit.Range.SkipsEarliest {
 			continue
@@ -251,12 +256,12 @@ func (p *Plan) doubtOpenFirstRows(cause string, missing gaps) {
 
 // ownPeriodAdvice returns a sentence for results that may be those of months, which safeSince would cut; "": there are none.
 func (p *Plan) ownPeriodAdvice() string {
-	i := slices.IndexFunc(p.results, func(r result) bool { return r.hasOwnPeriod })
+	i := slices.IndexFunc(p.lacking, func(r result) bool { return r.hasOwnPeriod })
 	if i < 0 {
 		return ""
 	}
 	safe, _ := timerange.TimeOf(p.safeSince) // it is a time
-	monthly := p.results[i].time.Monthly()
+	monthly := p.lacking[i].time.Monthly()
 	return fmt.Sprintf(". If your code computes months for %s, write --since %s", monthly.Field, monthly.FirstAfter(safe-1).Value)
 }
 
@@ -266,7 +271,7 @@ func (p *Plan) nearGapAdvice(missing gaps) string {
 		first, err := r.time.Since(p.safeSince)
 		return err == nil && r.hasState && missing.end() > 0 && !first.IsWholeAfter(missing.end())
 	}
-	if !slices.ContainsFunc(p.results, isNearGap) {
+	if !slices.ContainsFunc(p.lacking, isNearGap) {
 		return ""
 	}
 	return fmt.Sprintf(". The first rows of that range stay too, because in some time zones they begin before that input ends: if they are whole, write --since %s %s",
@@ -277,7 +282,7 @@ func (p *Plan) nearGapAdvice(missing gaps) string {
 func (p *Plan) takesSince() bool {
 	isLimited := func(r result) bool { return r.time != nil && !r.isTotal }
 	isRefused := func(r result) bool { return r.time == nil && !r.isTotal }
-	return slices.ContainsFunc(p.results, isLimited) && !slices.ContainsFunc(p.results, isRefused)
+	return slices.ContainsFunc(p.lacking, isLimited) && !slices.ContainsFunc(p.lacking, isRefused)
 }
 
 // beginAtSince leaves out of an exit's range the period that has begun before --since.
@@ -329,8 +334,8 @@ func describeOverlap(output string, r *timerange.Range, missing gaps) string {
 
 // firstSince returns the earliest --since whose rows have no input up to a time. All results have a time.
 func (p *Plan) firstSince(goneUntil int64) string {
-	columns := make([]timerange.Column, len(p.results))
-	for i, r := range p.results {
+	columns := make([]timerange.Column, len(p.lacking))
+	for i, r := range p.lacking {
 		columns[i] = *r.time
 	}
 	return timerange.FirstSince(columns, goneUntil)
@@ -413,7 +418,7 @@ func (g gaps) differenceAdvice() string {
 }
 
 func (p *Plan) doubtTotals(missing gaps) {
-	for _, r := range p.results {
+	for _, r := range p.lacking {
 		if r.isTotal {
 			p.doubt(consent.Doubt{Reason: consent.Totals, Text: fmt.Sprintf("%s has all-time totals, which can't be computed from the history that is left, so they would lack that input. Restore it first if you can. "+
 				"A table by day or month needs a DATE or TIMESTAMP in its key, and no text", plan.ShortName(r.output)) + p.rewriteAdvice(r) + missing.differenceAdvice() + p.siblingAdvice()})
@@ -432,7 +437,7 @@ func (p *Plan) doubtCorrections(spouts []string) {
 	if p.rebuild.Compares || p.accepted.Has(consent.Gaps) {
 		return
 	}
-	for _, r := range p.results {
+	for _, r := range p.lacking {
 		if i := slices.IndexFunc(spouts, func(spout string) bool { return r.keepers[spout] != "" }); i >= 0 {
 			p.doubt(consent.Doubt{Reason: consent.Corrections, Text: fmt.Sprintf("%s follows %s, which has stored the rows of %s that are gone, and forgets them in a rebuild. "+
 				"A row that refers to one of them would then lack its partner, and a later change that concerns one, as a new price or a correction does, would miss its result or count it twice. "+

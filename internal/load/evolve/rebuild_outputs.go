@@ -90,6 +90,7 @@ func (r *rebuilding) addComparedExits() {
 // result is what decides about an output if the history has gaps.
 type result struct {
 	output        string
+	spouts        []string          // that lead to it
 	time          *timerange.Column // nil: its rows have none
 	firstWritten  string            // see timerange.Range.FirstWritten
 	isUnwritten   bool              // see Plan.HasWrittenNothing
@@ -127,6 +128,7 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	}
 	isCode := func(id string) bool { return !r.part(id).Builtin && r.part(id).Kind != spoutKind }
 	found.totalsCalls = (aggregates || accumulates) && slices.ContainsFunc(r.upstream(exit.From), isCode)
+	found.spouts = sourcesOf(r.version, exit.From)
 	found.isOfWindows, found.keepers = r.afterWindows(exit.From), r.rowKeepers(exit.From, found.hasState)
 	found.isTotal = accumulates || aggregates && found.time == nil
 	if former := r.former(exit.To); former != nil && to.Kind == sinkKind && exit.Upserts && storesResult(r.part(r.queryOf(exit.From))) {

@@ -90,7 +90,8 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 		missing.present = min(cmp.Or(missing.present, p.written), p.written)
 	}
 	if missing.clauses != nil {
-		missing.extendFor(p.results)
+		p.lacking = p.resultsOf(missing.spouts)
+		missing.extendFor(p.lacking)
 		p.guardAgainst(missing)
 		p.doubtTotals(missing)
 		p.doubtCorrections(missing.spouts)
@@ -343,6 +344,7 @@ type rebuildPlan struct {
 	rebuildSettings
 	doubted       []consent.Doubt
 	results       []result
+	lacking       []result    // those whose sources have gaps
 	calls         []string    // see Calls
 	snapshots     []string    // see Snapshots
 	unread        []string    // see Unread

@@ -178,7 +178,8 @@ func (v *verification) limit(o *Output, result *history.Result) (earlierRows *in
 	result.Rows = func(yield func(*gstorm.Tuple, error) bool) {
 		for t, err := range rows {
 			if err == nil {
-				if value, _ := t.Value(field); !isFrom(from, packed.Portable(value)) { // without the field it has no time
+				value, _ := t.Value(field) // without the field it has no time
+				if at, hasTime := timerange.TimeOf(packed.Portable(value)); hasTime && at < from {
 					*earlierRows++
 				}
 			}

@@ -112,6 +112,16 @@ type Pruner interface {
 type Bound struct {
 	Field string
 	Value string // as in ISO 8601
+	// HasNulls says that the rows without a value count as those from the bound on.
+	HasNulls bool
+}
+
+// WithNulls returns a condition of SQL for the rows from the bound on, given one that compares a column with Value.
+func (b *Bound) WithNulls(column, comparison string) string {
+	if !b.HasNulls {
+		return comparison
+	}
+	return "(" + comparison + " OR " + column + " IS NULL)"
 }
 
 // MissingTableError says that the target of a comparison does not exist.

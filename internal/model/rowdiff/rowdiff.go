@@ -88,7 +88,7 @@ type Scope struct {
 	Column string
 	// IsOpen reports whether an extra row counts for Table.Open.
 	IsOpen func(text string) bool
-	// IsEarlier reports whether a row is before the range. A key is left out if all its rows are, or have no text.
+	// IsEarlier reports whether a row is before the range. A key is left out if all its rows are. A row without a text is not.
 	IsEarlier func(text string) bool
 }
 
@@ -176,7 +176,7 @@ func (s *Set) scopeText(row Row) *string {
 
 func (s *Set) isBeforeRange(row Row) bool {
 	text := s.scopeText(row)
-	return text == nil || s.IsEarlier(*text)
+	return row == nil || text != nil && s.IsEarlier(*text)
 }
 
 // widen adds the texts of a row, which may be nil, to some spans.

@@ -177,7 +177,7 @@ func TimeOf(value any) (at int64, ok bool) {
 	return at, err == nil
 }
 
-// OfRow returns the time in a field of a result. One without a time has Beginning, so the range of --since never has it.
+// OfRow returns the time in a field of a result. One without a time has Beginning.
 func OfRow(t *gstorm.Tuple, field string) int64 {
 	value, _ := t.Value(field) // without the field it has no time
 	if at, ok := TimeOf(packed.Portable(value)); ok {

@@ -11,8 +11,10 @@ import (
 // FirstWritten has the earliest value that a sink has got for each of some fields with times, over the whole life of its state. Older rows
 // of its table were imported, or written with a state that is lost, so no rebuild could compute them. Checkpoints store it.
 //
-// It is empty before the first row. A field has "" if its earliest value is not known.
+// It is empty before the first row. A field has "" if its earliest value is not known, and onlyNulls before its first value.
 type FirstWritten map[string]string
+
+const onlyNulls = "null"
 
 // boundText matches the times that all databases compare. Its groups leave out the fraction of a second, which a column may not keep.
 var boundText = regexp.MustCompile(`^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)?)(?:\.\d+)?(Z|[+-]\d\d:\d\d)?$`)
@@ -21,6 +23,13 @@ var boundText = regexp.MustCompile(`^(\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d(?::\d\d)?)
 func (w FirstWritten) Add(field string, value any) {
 	text, _ := value.(string) // other values make the earliest one unknown
 	earliest, hasRows := w[field]
+	hasRows = hasRows && earliest != onlyNulls
+	if value == nil || text == onlyNulls {
+		if !hasRows {
+			w[field] = onlyNulls
+		}
+		return
+	}
 	if hasRows && (earliest == "" || isPlainlyNoEarlier(text, earliest)) {
 		return
 	}

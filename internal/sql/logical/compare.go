@@ -245,7 +245,7 @@ func changed(was, is Clause) string {
 		name = was.Name
 	}
 	if was.text() == is.text() {
-		return fmt.Sprintf("%s has changed: a column of %s has another type or definition", name, is.text())
+		return fmt.Sprintf("%s has changed: a column of %s has another type or definition (if it has only lost its declared type, declare that again)", name, is.text())
 	}
 	return fmt.Sprintf("%s has changed: was %s, is %s", name, was.text(), is.text())
 }
