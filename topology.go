@@ -86,6 +86,8 @@ type Component struct {
 	Steps []Step `json:"steps,omitempty"`
 	// Fused are the steps that a task runs, once their fields are known.
 	Fused []Step `json:"-"`
+	// Code is a digest of the source text of a bolt's class or function; "": it is not known. gstorm sets it, and warns of an edit.
+	Code string `json:"-"`
 	// KeepsTypes says that a field keeps its type in a map after the component. It is set for what no release has accepted, because flows of
 	// releases get such a field as a string.
 	KeepsTypes bool `json:"-"`

@@ -103,7 +103,7 @@ type part struct {
 	Filters *int `json:"filters,omitempty"`
 	// Code has a digest for each step of a function over a table, whose query stores the results.
 	Code []string `json:"code,omitempty"`
-	// Steps has the sorted digests of the functions among its fused steps, as far as they are known. They only serve a warning.
+	// Steps has the sorted digests of its class, or of the functions among its fused steps, as far as they are known. They only serve a warning.
 	Steps []string `json:"steps,omitempty"`
 	// EditedAt is its watermark at the last edit of such a function before it, whose results its state has kept; nil: there was none.
 	EditedAt *int64 `json:"edited_at,omitempty"`
@@ -167,7 +167,7 @@ func partOf(p *plan.Plan, c *plan.Component) *part {
 	}
 	d.KeyTypes, d.Filters = keytypes.Of(c, d.Key), countFilters(c.Fused)
 	d.Code, _, _ = c.Component.Config.Strings(gstorm.CallCode) // gstorm has written it
-	d.Steps = digestsOf(c.Fused)
+	d.Steps = digestsOf(&c.Component)
 	d.Arguments = flowsql.ArgumentsOf(c.Component.Config)
 	return d
 }
@@ -179,8 +179,11 @@ func countFilters(steps []gstorm.Step) *int {
 	return new(len(slices.DeleteFunc(slices.Clone(steps), func(s gstorm.Step) bool { return s.Op != "filter" })))
 }
 
-func digestsOf(steps []gstorm.Step) (digests []string) {
-	for _, step := range steps {
+func digestsOf(c *gstorm.Component) (digests []string) {
+	if c.Code != "" {
+		return []string{c.Code}
+	}
+	for _, step := range c.Fused {
 		if step.Code != "" {
 			digests = append(digests, step.Code)
 		}

@@ -116,6 +116,7 @@ func (l Loader) inspect(ctx context.Context, session adapters.Session, s Selecti
 	l.typeOptions(t)
 	t.SettleBuiltins(l.Builtins.Outline)
 	types := slices.Concat(typing.Settle(t, l.Builtins.Outline), tables.Settle(t, l.Builtins.Outline))
+	digestCode(t, s.Request.File)
 	launches, problems := adapters.Launches(session, s.Request.Logger) // they depend on the configuration and on the fields of flows
 	whole := *t                                                        // t keeps only the problems that the file's process has reported
 	_, references := secrets.Check(t)
