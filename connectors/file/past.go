@@ -66,6 +66,8 @@ func (p *pastFile) loss() string {
 	fate := "was truncated, edited or replaced"
 	if _, err := os.Stat(p.Name); err != nil {
 		fate = "is gone"
+	} else if isNumbered := logname.Unrotated(p.Name) != logname.Uncompressed(p.Name) && !logname.IsDated(p.Name); isNumbered {
+		fate = "has expired and left its name to a later log, or was edited"
 	}
 	return fmt.Sprintf("%s %s, of which %d lines were read", p.Name, fate, p.Line)
 }

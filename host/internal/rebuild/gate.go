@@ -79,7 +79,7 @@ func (g *gate) keep(t *gstorm.Tuple, l *acker.Lineage) (bool, error) {
 		return replaying, nil
 	}
 	isEarlier := replaying && !g.noteTime(t)
-	if isEarlier && !g.keepsEarlier() {
+	if isEarlier && (!g.keepsEarlier() || g.timeOf(t) == timerange.Beginning) {
 		return true, nil
 	}
 	key, err := g.keyOf(*t)

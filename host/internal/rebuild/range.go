@@ -45,10 +45,12 @@ func (g *gate) hasAllUntimed() bool {
 }
 
 // keepsEarlier reports whether results before the range matter. If the key lacks the time, the target may have such a row with a time of the
-// range, as before the fix of a time zone. That row differs, and is not obsolete.
+// range, as before the fix of a time zone. That row differs, and is not obsolete. And a comparison counts the earlier rows that differ.
 func (g *gate) keepsEarlier() bool {
-	hasRowsOfDatabase := g.exit.Upserts && !g.exit.View && (g.pruner != nil || g.compared != nil)
-	return g.exit.Range != nil && hasRowsOfDatabase && !g.hasTimeInKey()
+	if isOfDatabase := g.exit.Upserts && !g.exit.View; g.exit.Range == nil || !isOfDatabase {
+		return false
+	}
+	return g.compared != nil || g.pruner != nil && !g.hasTimeInKey()
 }
 
 // writesFrom returns the time of the first rows that the sink gets. It is final after the replay.

@@ -141,9 +141,15 @@ func (g gaps) end() int64 {
 	return g.until
 }
 
-// resultsOf returns the results that some spouts lead to.
-func (p *Plan) resultsOf(spouts []string) []result {
-	return slices.DeleteFunc(slices.Clone(p.results), func(r result) bool { return !overlap(r.spouts, spouts) })
+// resultsOf returns the results that some spouts lead to. One only counts as a total if it is one of their rows.
+func (p *Plan) resultsOf(spouts []string) (results []result) {
+	for _, r := range p.results {
+		if overlap(r.spouts, spouts) {
+			r.isTotal = r.isTotal && overlap(r.totalled, spouts)
+			results = append(results, r)
+		}
+	}
+	return results
 }
 
 // guardAgainst keeps a rebuild from deleting rows that it could not have computed, and asks for consent unless its range is after the gaps.
@@ -152,7 +158,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 	cause := strings.Join(missing.clauses, "; ")
 	isAfterGaps, canLimit := len(p.lacking) > 0, len(p.lacking) > 0
 	precedesWrite := false // a range begins before the last file that is gone was written
-	mayBeWhole := false    // describeOverlap has named an earlier --since
+	mayBeWhole := false    // a range that is refused may have all its input
 	var cutAt int64        // the time of --since, if it is inside of a period that may lack input
 	for _, r := range p.lacking {
 		exit := p.rebuild.UpsertingExit(r.output)
@@ -161,11 +167,12 @@ func (p *Plan) guardAgainst(missing gaps) {
 			isLimited, cutAt = false, exit.Range.Asked
 			cause += describeOverlap(r.output, exit.Range, missing)
 			mayBeWhole = mayBeWhole || missing.until < exit.Range.Begun
-			canLimit = canLimit && !mayBeWhole
+			canLimit = canLimit && missing.until >= exit.Range.Begun
 			p.beginAtSince(exit) // a closed one stays whole
 		}
 		if isLimited && missing.written > 0 && !exit.Range.IsWholeAfterWrite(missing.written) {
 			isLimited, precedesWrite = false, true
+			mayBeWhole = mayBeWhole || missing.written < exit.Range.Begun
 		}
 		isAfterGaps, canLimit = isAfterGaps && isLimited, canLimit && r.time != nil && !r.isTotal
 		if exit != nil {
@@ -197,6 +204,9 @@ func (p *Plan) guardAgainst(missing gaps) {
 		p.safeSince = p.firstSince(missing.written + timerange.MostEast.Milliseconds())
 		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
 			time.UnixMilli(missing.written).Add(-missing.reach).UTC().Format(time.RFC3339), p.safeSince)
+		if mayBeWhole {
+			advice += ". That file only has such rows if their times are ahead of the clock in UTC, as local times can be: otherwise " + consent.Gaps.Flag() + " is safe"
+		}
 	case missing.hole != "" && missing.holeWritten > 0, missing.alsoExpired():
 	case canLimit && missing.until > 0 && p.lacksOpenRows(missing.until, missing):
 		advice = ". No --since avoids that, because rows that are still open have lost input: restore it"
@@ -222,6 +232,9 @@ func (p *Plan) guardAgainst(missing gaps) {
 	if skipsEdit {
 		advice += fmt.Sprintf(". But that range lacks the corrected rows of %s: to get them, restore the input", missing.edited)
 	} else if p.safeSince != "" {
+		if !mayBeWhole && IsEarlier(p.since, p.safeSince) && !p.rebuild.Compares {
+			advice += ". To correct the earlier rows too, restore the input"
+		}
 		advice += p.ownPeriodAdvice() + p.nearGapAdvice(missing) + missing.earlierEditAdvice()
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})

@@ -91,6 +91,7 @@ func (r *rebuilding) addComparedExits() {
 type result struct {
 	output        string
 	spouts        []string          // that lead to it
+	totalled      []string          // those of which a row can depend on input of any age, if isTotal holds
 	time          *timerange.Column // nil: its rows have none
 	firstWritten  string            // see timerange.Range.FirstWritten
 	isUnwritten   bool              // see Plan.HasWrittenNothing
@@ -130,7 +131,10 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	found.totalsCalls = (aggregates || accumulates) && slices.ContainsFunc(r.upstream(exit.From), isCode)
 	found.spouts = sourcesOf(r.version, exit.From)
 	found.isOfWindows, found.keepers = r.afterWindows(exit.From), r.rowKeepers(exit.From, found.hasState)
-	found.isTotal = accumulates || aggregates && found.time == nil
+	found.isTotal, found.totalled = accumulates || aggregates && found.time == nil, found.spouts
+	if found.time != nil {
+		found.totalled = r.accumulatedSpouts(exit.From)
+	}
 	if former := r.former(exit.To); former != nil && to.Kind == sinkKind && exit.Upserts && storesResult(r.part(r.queryOf(exit.From))) {
 		found.storingSink = former.ID
 	}
@@ -152,6 +156,19 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 	}
 	r.results = append(r.results, found)
 	return found
+}
+
+// accumulatedSpouts returns the spouts whose rows reach a step up to a component that accumulates them over all time.
+func (r *rebuilding) accumulatedSpouts(id string) (spouts []string) {
+	for _, step := range r.upstream(id) {
+		hasOwnState := len(r.part(step).States) > 0
+		for _, e := range r.version.EdgesInto(step) {
+			if hasOwnState || r.inputOf(e).Accumulates {
+				spouts = append(spouts, sourcesOf(r.version, e.From)...)
+			}
+		}
+	}
+	return spouts
 }
 
 // rowKeepers describes, by spout, a step up to a component that keeps the spout's rows for later changes. isAggregated says that its

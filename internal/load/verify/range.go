@@ -11,6 +11,7 @@ import (
 	"github.com/gstorm/gstorm/internal/model/plan"
 	"github.com/gstorm/gstorm/internal/model/rowdiff"
 	"github.com/gstorm/gstorm/internal/model/timerange"
+	"github.com/gstorm/gstorm/internal/observe/stats"
 	"github.com/gstorm/gstorm/internal/value/packed"
 )
 
@@ -175,6 +176,9 @@ func (v *verification) limit(o *Output, result *history.Result) (earlierRows *in
 	field, rows := result.From.Field, result.Rows
 	from, _ := timerange.TimeOf(result.From.Value) // it is a time
 	result.Scope.Column, result.Scope.IsEarlier = field, func(text string) bool { return !isFrom(from, text) }
+	if whole, isKnown := v.firstWholeTime(o); isKnown {
+		result.Scope.IsWhole = func(text string) bool { return isFrom(whole, text) }
+	}
 	result.Rows = func(yield func(*gstorm.Tuple, error) bool) {
 		for t, err := range rows {
 			if err == nil {
@@ -189,6 +193,28 @@ func (v *verification) limit(o *Output, result *history.Result) (earlierRows *in
 		}
 	}
 	return earlierRows
+}
+
+// firstWholeTime returns the time from which the history has all input of an output's rows.
+func (v *verification) firstWholeTime(o *Output) (at int64, isKnown bool) {
+	r := v.exitWithRange(o).Range
+	if !o.hasGaps {
+		return timerange.Beginning, true
+	}
+	if r.GoneUntil == 0 || v.plan.HasOwnPeriod(o.id) {
+		return 0, false
+	}
+	return timerange.TimeOf(r.FirstAfter(r.GoneUntil + timerange.MostEast.Milliseconds()).Value)
+}
+
+// noteEarlierDifferences names the rows before --since that differ too. The user has not asked about them, so they do not count.
+func (v *verification) noteEarlierDifferences(o *Output) {
+	for _, t := range o.Tables {
+		if t.Earlier > 0 {
+			o.Notes = append(o.Notes, fmt.Sprintf("it also differs in %s before --since, from %s on. That is right if a rule has changed on purpose. "+
+				"But late input can also carry a fault into earlier rows: then verify with an earlier --since", stats.Quantity(int(t.Earlier), "row"), t.FirstEarlier))
+		}
+	}
 }
 
 // isFrom reports whether a value is a time that is not before another one.

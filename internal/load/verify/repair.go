@@ -169,7 +169,11 @@ func (v *verification) keepGonePart(output *Output) {
 
 // keepLastRange keeps the repair from the rows that the last rebuild has left alone on purpose, unless the user has given a range.
 func (v *verification) keepLastRange(output *Output) {
-	since := v.inventory.LastSince(v.plan.FormerID(output.id))
+	former := v.plan.FormerID(output.id)
+	if output.isRestored && !v.inventory.HasFormerRules(former) { // the backup explains its differences
+		return
+	}
+	since := v.inventory.LastSince(former)
 	first := v.spanOfDifferences(output).Lowest
 	_, isDated := timerange.TimeOf(first)
 	mayDifferEarlier := !isDated || v.leavesOut(output, since, first)
@@ -253,6 +257,7 @@ func (o *Output) repairFrom(since string) bool {
 }
 
 // withEarliestRange returns those of some outputs whose repair can begin first. A rebuild has one --since, so the others need another.
+// A restored output is always among them, because the job does not start without it.
 func (v *verification) withEarliestRange(outputs []*Output) (chosen []*Output) {
 	from := func(o *Output) int64 {
 		if at, has := timerange.TimeOf(v.repairSince([]*Output{o})); has {
@@ -261,7 +266,8 @@ func (v *verification) withEarliestRange(outputs []*Output) (chosen []*Output) {
 		return timerange.Beginning
 	}
 	for _, output := range outputs {
-		if slices.ContainsFunc(outputs, func(other *Output) bool { return from(other) < from(output) }) {
+		needsLaterSince := slices.ContainsFunc(outputs, func(other *Output) bool { return from(other) < from(output) })
+		if needsLaterSince && !output.isRestored {
 			output.Notes = append(output.Notes, "the repair leaves it out, because it needs a later --since: verify it again afterwards, with --only "+output.Name)
 			continue
 		}

@@ -297,6 +297,7 @@ func (v *verification) compare(ctx context.Context, id string, result history.Re
 	if err == nil {
 		v.noteBeginning(output, result)
 		v.noteLeftOutPeriod(output)
+		v.noteEarlierDifferences(output)
 		v.noteOwnPeriod(output, result)
 		v.noteLaterKeys(output, result)
 	}

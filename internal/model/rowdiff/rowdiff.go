@@ -71,6 +71,9 @@ type Table struct {
 	// Open is how many rows it has of windows that are still open. The end of an earlier run has written them, and they are not compared.
 	Open     int64     `json:"open,omitempty"`
 	Examples []Example `json:"examples,omitempty"`
+	// Earlier is how many rows before the range are missing or different, of those that Scope.IsWhole takes. FirstEarlier is their lowest text in Scope.Column.
+	Earlier      int64  `json:"earlier,omitempty"`
+	FirstEarlier string `json:"-"`
 	// HasOlderRows says that it has rows before the earliest time of the result, also if these are before the range.
 	HasOlderRows bool `json:"-"`
 	// Spans has for each column the span of its texts among the rows that differ, and ExtraSpans among the extra ones.
@@ -83,13 +86,15 @@ type Span struct{ Lowest, Highest string }
 // Differs reports whether a row is missing, extra or different.
 func (t *Table) Differs() bool { return t.Missing+t.Extra+t.Different > 0 }
 
-// Scope says which rows are not compared, by the text of a column. Either function may be nil.
+// Scope says which rows are not compared, by the text of a column. Each function may be nil.
 type Scope struct {
 	Column string
 	// IsOpen reports whether an extra row counts for Table.Open.
 	IsOpen func(text string) bool
 	// IsEarlier reports whether a row is before the range. A key is left out if all its rows are. A row without a text is not.
 	IsEarlier func(text string) bool
+	// IsWhole reports whether the history has all input of a row before the range.
+	IsWhole func(text string) bool
 }
 
 // Set has the differences of one table. It needs about 50 bytes for each.
@@ -98,14 +103,16 @@ type Set struct {
 	Rows int64
 	Scope
 
-	open     int64
-	name     string
-	columns  []Column
-	seed     maphash.Seed
-	found    map[uint64]counts // by the hash of the key
-	examples map[uint64]Example
-	shown    map[Kind]int
-	changed  int64
+	open         int64
+	earlier      int64
+	firstEarlier string
+	name         string
+	columns      []Column
+	seed         maphash.Seed
+	found        map[uint64]counts // by the hash of the key
+	examples     map[uint64]Example
+	shown        map[Kind]int
+	changed      int64
 
 	spans, extraSpans map[string]Span // see Table.Spans
 }
@@ -131,6 +138,7 @@ func NewSet(name string, columns []Column) *Set {
 func (s *Set) Add(want, has Row) {
 	row, example := want, Example{Kind: Different}
 	if s.IsEarlier != nil && s.isBeforeRange(want) && s.isBeforeRange(has) {
+		s.addEarlier(want, has)
 		return
 	}
 	if text := s.scopeText(has); want == nil && text != nil && s.IsOpen != nil && s.IsOpen(*text) {
@@ -164,6 +172,24 @@ func (s *Set) Add(want, has Row) {
 	example.Want, example.Has = s.named(want, isShown), s.named(has, isShown)
 	s.shown[example.Kind]++
 	s.examples[id] = example
+}
+
+// addEarlier is Add for rows before the range.
+func (s *Set) addEarlier(want, has Row) {
+	if want == nil || s.IsWhole == nil || !s.IsWhole(*s.scopeText(want)) {
+		return
+	}
+	differs := has == nil
+	for i := range s.columns {
+		differs = differs || !s.columns[i].Form.equal(want[i], has[i])
+	}
+	if !differs {
+		return
+	}
+	if text := *s.scopeText(want); s.earlier == 0 || text < s.firstEarlier {
+		s.firstEarlier = text
+	}
+	s.earlier++
 }
 
 // scopeText returns the text of a row in Scope.Column; nil: it has none, or the row is nil.
@@ -248,6 +274,7 @@ func (s *Set) Exclude(row Row) {
 // Table returns the result.
 func (s *Set) Table() Table {
 	t := Table{Name: s.name, Rows: s.Rows, Changed: s.changed, Open: s.open, Spans: s.spans, ExtraSpans: s.extraSpans}
+	t.Earlier, t.FirstEarlier = s.earlier, s.firstEarlier
 	for _, n := range s.found {
 		t.Missing, t.Extra, t.Different = t.Missing+int64(n.missing), t.Extra+int64(n.extra), t.Different+int64(n.different)
 	}

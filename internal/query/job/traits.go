@@ -61,6 +61,8 @@ type Traits struct {
 type InputTraits struct {
 	Changes bool // each row replaces or deletes the one with its key
 	Whole   bool // the result is wrong without all of its rows
+	// Accumulates says that its rows reach a step for which Traits.Accumulates holds.
+	Accumulates bool
 }
 
 // TraitsOf returns the traits of a component; the zero value if it is no valid bolt sql.
@@ -118,6 +120,7 @@ func traitsOf(statements []string, number int) (t Traits) {
 		t.Key = append([]string{}, keyNames(p)...)
 	}
 	t.Inputs, t.UTCTimes = inputTraits(stage), p.UTCTimes()
+	markAccumulated(stage.Root, t.Inputs, false)
 	for used := range p.Used {
 		if view, isView := used.(*syntax.View); isView {
 			t.Views = append(t.Views, strings.ToLower(view.Name.Text))
@@ -161,6 +164,20 @@ func joinsEvents(n *operator.Node, inputs []InputTraits) bool {
 		return true
 	}
 	return slices.ContainsFunc(n.Inputs, func(input *operator.Node) bool { return joinsEvents(input, inputs) })
+}
+
+// markAccumulated sets InputTraits.Accumulates for the inputs of a node. isAccumulated says that a step after the node accumulates.
+func markAccumulated(n *operator.Node, inputs []InputTraits, isAccumulated bool) {
+	switch n.Operator.(type) {
+	case *operator.Over, *operator.Analytic:
+		isAccumulated = true
+	}
+	if isAccumulated && len(n.Inputs) == 0 && n.Source >= 0 {
+		inputs[n.Source].Accumulates = true
+	}
+	for _, input := range n.Inputs {
+		markAccumulated(input, inputs, isAccumulated)
+	}
 }
 
 // readsEvents reports whether the rows of a node stem from an input that is no whole table.
