@@ -53,6 +53,7 @@ type gate struct {
 
 	earliest         int64 // the lowest time of a result, if the exit has a range
 	isEarliestStored bool
+	hasUntimed       bool              // this run has got a result for which isUntimed holds
 	spacing          timerange.Spacing // of the results, if they are compared
 
 	// compared takes the place of rows in a rebuild that compares; nil: it writes. A deleted key has an empty record, and so has a stale one at first.

@@ -29,6 +29,7 @@ func (g *gate) noteTime(t *gstorm.Tuple) bool {
 	if at != timerange.Beginning && g.compared != nil {
 		g.spacing.Add(at)
 	}
+	g.hasUntimed = g.hasUntimed || g.isUntimed(at)
 	return at >= g.exit.Range.From || g.isUntimed(at)
 }
 
@@ -38,10 +39,12 @@ func (g *gate) hasTimeInKey() bool { return slices.Contains(g.exit.Key, g.exit.R
 // isUntimed reports whether a result with some time has none yet, as an open order lacks that of its delivery. Each range has such rows.
 func (g *gate) isUntimed(at int64) bool { return at == timerange.Beginning && !g.hasTimeInKey() }
 
-// hasAllUntimed reports whether the history gives all such rows, so that the others of the target are obsolete.
+// hasAllUntimed reports whether the history gives all such rows, so that the others of the target are obsolete. If it gives none, those may
+// have been imported.
 func (g *gate) hasAllUntimed() bool {
 	r := g.exit.Range
-	return !g.hasTimeInKey() && !r.HasGaps && r.GoneUntil == 0
+	isComplete := !r.HasGaps && r.GoneUntil == 0
+	return g.hasUntimed && isComplete
 }
 
 // keepsEarlier reports whether results before the range matter. If the key lacks the time, the target may have such a row with a time of the

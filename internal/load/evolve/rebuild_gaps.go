@@ -141,7 +141,7 @@ func (g gaps) end() int64 {
 	return g.until
 }
 
-// resultsOf returns the results that some spouts lead to. One only counts as a total if it is one of their rows.
+// resultsOf returns the results that some spouts lead to. A result only counts as a total if it accumulates the rows of those spouts.
 func (p *Plan) resultsOf(spouts []string) (results []result) {
 	for _, r := range p.results {
 		if overlap(r.spouts, spouts) {
@@ -239,10 +239,11 @@ func (p *Plan) guardAgainst(missing gaps) {
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})
 	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" && !skipsEdit {
-		last := &p.Refusals[len(p.Refusals)-1]
-		if *last += ", which can replace a whole row with a part"; !mayBeWhole {
-			*last += ". It is safer to use --since " + p.safeSince
+		risk := ", which can replace a whole row with a part"
+		if !mayBeWhole {
+			risk += ". It is safer to use --since " + p.safeSince
 		}
+		p.Refusals[len(p.Refusals)-1] += risk
 	}
 }
 

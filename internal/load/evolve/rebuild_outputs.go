@@ -91,7 +91,7 @@ func (r *rebuilding) addComparedExits() {
 type result struct {
 	output        string
 	spouts        []string          // that lead to it
-	totalled      []string          // those of which a row can depend on input of any age, if isTotal holds
+	totalled      []string          // if isTotal holds: the spouts whose input of any age a row can depend on
 	time          *timerange.Column // nil: its rows have none
 	firstWritten  string            // see timerange.Range.FirstWritten
 	isUnwritten   bool              // see Plan.HasWrittenNothing
@@ -161,9 +161,10 @@ func (r *rebuilding) noteResult(exit *plan.Exit) result {
 // accumulatedSpouts returns the spouts whose rows reach a step up to a component that accumulates them over all time.
 func (r *rebuilding) accumulatedSpouts(id string) (spouts []string) {
 	for _, step := range r.upstream(id) {
-		hasOwnState := len(r.part(step).States) > 0
-		for _, e := range r.version.EdgesInto(step) {
-			if hasOwnState || r.inputOf(e).Accumulates {
+		edges, traits := r.version.EdgesInto(step), r.traitsOf(step)
+		hasOwnState, knowsInputs := len(r.part(step).States) > 0, len(edges) == len(traits.Inputs)
+		for i, e := range edges {
+			if mayAccumulate := traits.Accumulates && (!knowsInputs || traits.Inputs[i].Accumulates); hasOwnState || mayAccumulate {
 				spouts = append(spouts, sourcesOf(r.version, e.From)...)
 			}
 		}
