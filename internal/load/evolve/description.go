@@ -99,6 +99,8 @@ type part struct {
 	Since string `json:"since,omitempty"`
 	// Mixed says that an output has rows that a former version of a query or function before it has computed.
 	Mixed bool `json:"mixed,omitempty"`
+	// MixedUntil is the latest time of the input of those rows: the watermark at the edit, or else the time of that checkpoint.
+	MixedUntil int64 `json:"mixed_until,omitempty"`
 	// Filters is the number of filters among its fused steps; nil: it has no such steps, or was described without that number.
 	Filters *int `json:"filters,omitempty"`
 	// Code has a digest for each step of a function over a table, whose query stores the results.

@@ -235,7 +235,7 @@ func (inv *Inventory) describes(fresh []*part) bool {
 			stored[len(stored)-1].Former = nil
 			stored[len(stored)-1].Floor = nil
 			stored[len(stored)-1].Since = ""
-			stored[len(stored)-1].Mixed = false
+			stored[len(stored)-1].Mixed, stored[len(stored)-1].MixedUntil = false, 0
 			stored[len(stored)-1].EditedAt = nil
 			if n := find(fresh, o.ID); n != nil {
 				stored[len(stored)-1].Filters, stored[len(stored)-1].Steps = n.Filters, n.Steps

@@ -19,13 +19,14 @@ import (
 
 // gaps is what the sources of a rebuild lack.
 type gaps struct {
-	spouts    []string
-	clauses   []string
-	until     int64 // see history.Extent.GoneUntil
-	hasEdits  bool  // see history.Extent.AnyEdited
-	isUndated bool  // until does not cover all of them
-	written   int64 // see history.Extent.GoneWritten
-	present   int64 // the time that the input has reached, or else that of the checkpoint
+	spouts      []string
+	clauses     []string
+	until       int64  // see history.Extent.GoneUntil
+	hasEdits    bool   // see history.Extent.AnyEdited
+	editedSpout string // the first one that has such a file
+	isUndated   bool   // until does not cover all of them
+	written     int64  // see history.Extent.GoneWritten
+	present     int64  // the time that the input has reached, or else that of the checkpoint
 
 	reach time.Duration // that the times above include; see extendFor
 
@@ -199,7 +200,7 @@ func (p *Plan) guardAgainst(missing gaps) {
 		p.undatedGaps = cause
 		return
 	case missing.hasEdits:
-		advice = fmt.Sprintf(". A file that was edited, as %s was, is only read again with --reset-state SPOUT", p.editedFile)
+		advice = fmt.Sprintf(". A file that was edited, as %s was, is only read again with %s", p.editedFile, flag(Reset, missing.editedSpout))
 	case precedesWrite && canLimit:
 		p.safeSince = p.firstSince(missing.written + timerange.MostEast.Milliseconds())
 		advice = fmt.Sprintf(". The last of those files was written at %s, so it may have rows of the range. --since %s, or a later time, leaves these as they are",
@@ -235,10 +236,16 @@ func (p *Plan) guardAgainst(missing gaps) {
 		if !mayBeWhole && IsEarlier(p.since, p.safeSince) && !p.rebuild.Compares {
 			advice += ". To correct the earlier rows too, restore the input"
 		}
-		advice += p.ownPeriodAdvice() + p.nearGapAdvice(missing) + missing.earlierEditAdvice()
+		nearGap := p.nearGapAdvice(missing)
+		mayBeWhole = mayBeWhole || nearGap != ""
+		advice += p.ownPeriodAdvice() + nearGap + missing.earlierEditAdvice()
 	}
 	p.doubt(consent.Doubt{Reason: consent.Gaps, Text: cause + ". The result would lack that input" + advice + missing.holeAdvice()})
-	if isRefused := !p.accepted.Has(consent.Gaps); isRefused && p.safeSince != "" && missing.hole == "" && !skipsEdit {
+	isRefused := !p.accepted.Has(consent.Gaps)
+	if isRefused && missing.hasEdits {
+		p.Refusals[len(p.Refusals)-1] += " only if its rows should no longer count. Otherwise add " + flag(Reset, missing.editedSpout)
+	}
+	if isRefused && p.safeSince != "" && missing.hole == "" && !skipsEdit {
 		risk := ", which can replace a whole row with a part"
 		if !mayBeWhole {
 			risk += ". It is safer to use --since " + p.safeSince

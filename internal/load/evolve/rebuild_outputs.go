@@ -31,9 +31,7 @@ func (r *rebuilding) addExits() {
 		rewritesAllRows := exit.Upserts && !keepsClosedWindows
 		if isRanged || rewritesAllRows {
 			r.warnOfLastSince(e.To)
-		}
-		if rewritesAllRows && !isRanged {
-			r.doubtFormerRules(e.To, result.time != nil && !result.isTotal)
+			r.doubtFormerRules(e.To, exit.Range, result.time != nil && !result.isTotal)
 		}
 		switch {
 		case isRanged:
@@ -246,19 +244,48 @@ func (r *rebuilding) markMixedOutputs() {
 		writesAllRows := func(e plan.Exit) bool { return e.To == n.ID && e.Upserts && e.Range == nil }
 		isRewritten := r.spec != nil && slices.ContainsFunc(r.spec.Exits, writesAllRows)
 		followsEdit := overlap(r.upstream(n.ID), edited)
-		n.Mixed = !isRewritten && (o.Mixed || followsEdit)
+		if n.Mixed = !isRewritten && (o.Mixed || followsEdit); n.Mixed {
+			n.MixedUntil = r.mixedUntil(n.ID, o, followsEdit)
+		}
 	}
 }
 
+// mixedUntil returns part.MixedUntil for an output and its former version.
+func (r *rebuilding) mixedUntil(output string, former *part, followsEdit bool) int64 {
+	until := former.MixedUntil
+	if followsEdit {
+		var reached int64
+		for _, id := range r.upstream(output) {
+			if watermark := r.stored(id).watermark; watermark != nil && r.part(id).Kind != spoutKind {
+				reached = max(reached, *watermark)
+			}
+		}
+		until = cmp.Or(reached, r.inv.written)
+	}
+	if r.spec == nil {
+		return until
+	}
+	if exit := r.spec.UpsertingExit(output); exit != nil && exit.Range != nil && r.since != "" && r.begins {
+		return min(until, exit.Range.Begun-1)
+	}
+	return until
+}
+
+// reachesFormerRules reports whether a stored output has rows from before an edit in a range, which is nil for all rows.
+func (d *part) reachesFormerRules(r *timerange.Range) bool {
+	return d != nil && d.Mixed && (r == nil || r.Begun <= d.MixedUntil)
+}
+
 // doubtFormerRules asks for consent if the reset of a spout, which is meant to correct the input, would also apply an earlier edit to older rows.
-func (r *rebuilding) doubtFormerRules(output string, hasTime bool) {
+// since is the range of the rebuild; nil: it has none.
+func (r *rebuilding) doubtFormerRules(output string, since *timerange.Range, hasTime bool) {
 	isReset := func(spout string) bool { return r.former(spout) != nil && r.startsEmpty(spout) }
-	if former := r.former(output); former == nil || !former.Mixed || !slices.ContainsFunc(sourcesOf(r.version, output), isReset) {
+	if !r.former(output).reachesFormerRules(since) || !slices.ContainsFunc(sourcesOf(r.version, output), isReset) {
 		return
 	}
 	advice := "If they should stay, let the rule depend on the time of a row"
-	if hasTime {
-		advice += ", or write --since with the first day that needs the correction, in place of --write"
+	if hasTime && since == nil {
+		advice += ". If the correction only concerns days or months after the edit, write --since with the first of them, in place of --write"
 	}
 	r.doubt(consent.Rules, "%s has rows from before an edit of the job, and the rebuild computes them by the present rules. %s", plan.ShortName(output), advice)
 }
@@ -293,9 +320,9 @@ func (inv *Inventory) LastSince(id string) string {
 	return cmp.Or(find(cmp.Or(inv.description, &description{}).Parts, id), &part{}).Since
 }
 
-// HasFormerRules reports whether an output, by its stored id, has rows from before an edit of the job.
-func (inv *Inventory) HasFormerRules(id string) bool {
-	return cmp.Or(find(cmp.Or(inv.description, &description{}).Parts, id), &part{}).Mixed
+// HasFormerRules reports whether an output, by its stored id, has rows from before an edit of the job in a range, which is nil for all rows.
+func (inv *Inventory) HasFormerRules(id string, r *timerange.Range) bool {
+	return find(cmp.Or(inv.description, &description{}).Parts, id).reachesFormerRules(r)
 }
 
 // withFloors returns a version whose outputs have their floors.

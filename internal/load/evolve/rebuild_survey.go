@@ -70,7 +70,9 @@ func (p *Plan) Survey(s Surveyor, strict bool) {
 			missing.spouts = append(missing.spouts, spout)
 			missing.clauses = append(missing.clauses, fmt.Sprintf("the history of %s is incomplete: %s", spout, summary(extent.Missing)))
 			missing.until, missing.hasEdits = max(missing.until, extent.GoneUntil), missing.hasEdits || extent.AnyEdited != ""
-			p.editedFile = cmp.Or(p.editedFile, extent.AnyEdited)
+			if extent.AnyEdited != "" && p.editedFile == "" {
+				p.editedFile, missing.editedSpout = extent.AnyEdited, spout
+			}
 			missing.isUndated = missing.isUndated || extent.GoneUntil == 0
 			missing.noteHole(p.repairs[spout], extent, hasLostFiles)
 			missing.written = max(missing.written, extent.GoneWritten)

@@ -170,7 +170,7 @@ func (v *verification) keepGonePart(output *Output) {
 // keepLastRange keeps the repair from the rows that the last rebuild has left alone on purpose, unless the user has given a range.
 func (v *verification) keepLastRange(output *Output) {
 	former := v.plan.FormerID(output.id)
-	if output.isRestored && !v.inventory.HasFormerRules(former) { // the backup explains its differences
+	if output.isRestored && !v.inventory.HasFormerRules(former, nil) { // the backup explains its differences
 		return
 	}
 	since := v.inventory.LastSince(former)
@@ -186,14 +186,19 @@ func (v *verification) keepLastRange(output *Output) {
 	}
 }
 
-// noteFormerRules says that a repair without a range would apply an edit of the job to the rows from before it.
+// noteFormerRules says that a repair would apply an edit of the job to the rows from before it.
 func (v *verification) noteFormerRules(output *Output) {
-	if !v.inventory.HasFormerRules(v.plan.FormerID(output.id)) || v.repairSince([]*Output{output}) != "" || !output.Differs() {
+	exit := v.exitWithRange(output)
+	var repaired *timerange.Range
+	if since := v.repairSince([]*Output{output}); since != "" && exit != nil {
+		repaired, _ = exit.Range.Since(since) // it is a time
+	}
+	if !output.Differs() || !v.inventory.HasFormerRules(v.plan.FormerID(output.id), repaired) {
 		return
 	}
 	advice := "let the rule depend on the time of a row"
-	if v.exitWithRange(output) != nil {
-		advice += ", or verify with --since and the first day of the new rule"
+	if exit != nil && repaired == nil {
+		advice += ", or verify with --since and the first day or month after the edit"
 	}
 	output.Notes = append(output.Notes, "the job was edited after it had written rows to this table, and the repair computes those by the present rules too. If they should stay as they are, "+advice)
 }
