@@ -111,6 +111,7 @@ func (r *rebuilding) noteTablesOfEvents() {
 type newTable struct {
 	name       string // for --rebuild
 	mustChoose bool   // no release has run it without its history
+	safeSince  string // Plan.SafeSince of the plan that fills it
 }
 
 // noteUnfilled adds a new bolt that lacks the rows of earlier runs to Plan.unfilled, and reports whether it computes a table.
@@ -196,15 +197,20 @@ func (p *Plan) leaveUnfilled(table newTable, obstacle string) {
 		p.Refusals = append(p.Refusals, fmt.Sprintf("%s. Add %s to fill it, or %s to give it only new input", problem, rebuildChoice(table.name), consent.OnlyNew.Flag()))
 		return
 	}
-	p.Warnings = append(p.Warnings, fmt.Sprintf("%s. It gets only new input, unless you add %s --write", problem, rebuildChoice(table.name)))
+	extent := "--write (if a part of the history is gone, with a --since after it)"
+	if table.safeSince != "" {
+		extent = "--since " + table.safeSince
+	}
+	p.Warnings = append(p.Warnings, fmt.Sprintf("%s. It gets only new input, unless you add %s %s", problem, rebuildChoice(table.name), extent))
 }
 
 // giveUpFills replaces a plan whose survey has found an obstacle by the one that fills no table unasked.
 func (p *Plan) giveUpFills(s Surveyor, strict bool) {
-	fills, obstacle := p.fills, p.obstacleTo(p)
+	fills, obstacle, safeSince := p.fills, p.obstacleTo(p), p.safeSince
 	*p = *p.withoutFills
 	p.Survey(s, strict)
 	for _, table := range fills {
+		table.safeSince = safeSince
 		p.leaveUnfilled(table, obstacle)
 	}
 }

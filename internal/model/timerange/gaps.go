@@ -129,5 +129,6 @@ func (f *Floor) Check(value any) error {
 		return nil
 	}
 	return fmt.Errorf("the result for %s %v is not written, because it may lack input that was gone at the last rebuild, and would replace a whole row. "+
+		"If its files have returned from an archive after a reset of their spout, the table may have them already: add --reset-state SPOUT to a rebuild of all its results. "+
 		"If the history has all input of that row, or you can restore it, rebuild again with an earlier --since. Otherwise correct the row by hand, and drop this dead letter", f.Field, value)
 }
